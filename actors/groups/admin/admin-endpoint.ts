@@ -19,7 +19,7 @@ import { describeVersions, switchNow } from './versions.js';
 import { repairGroup } from './repairing.js';
 import { releaseHold, showHold } from './holds.js';
 
-/** A request may hold a value as large as a message, and this much around it. */
+/** A request may hold a value as large as a message, and this many bytes of envelope. */
 const envelopeBytes = 2 * 1024 * 1024;
 
 /** Takes in a message of an admin RPC. */

@@ -27,7 +27,7 @@ export interface AdminServerHost {
   serve(operator: ObserverIdentity, request: Uint8Array): Promise<Uint8Array>;
 }
 
-/** Where a message comes from, and the way back. */
+/** The sender of a message, and the function that replies to it. */
 export interface RpcSender {
   readonly source: Incarnation;
   readonly address: string;

@@ -1,10 +1,12 @@
-/** What the inspector asks about objects and keyed actors. The node cuts users' values, so each answer is bounded. */
+/**
+ * What the inspector asks about objects and keyed actors. The node truncates users' values, so each answer is bounded.
+ */
 import { jsonOf, jsonPieces } from './json.js';
 import { decodeShown } from './values.js';
 
-/** A page has so many objects, and an object shows so many timers, sends or entries of a journal. */
+/** The most objects in a page, and the most timers, sends or journal entries shown for one object. */
 export const listedMax = 50;
-/** The page gets so many characters of a value: on its own, as one of a list, beside a key, and in a column. */
+/** The most characters that the inspector gets of a value: on its own, in a list, beside a key, and in a column. */
 export const charsMax = { value: 100_000, item: 2000, preview: 160, cell: 60 };
 /** A value with more fields gets no columns. */
 const fieldsMax = 40;
@@ -106,7 +108,10 @@ export interface BrowsingActions {
     args: { readonly index: string; readonly range: Uint8Array };
     answer: { readonly objects: readonly ListedObject[]; readonly cursor: string | undefined };
   };
-  /** The group's first keys behind `after`, the number of all its keys, and the shard behind its last. */
+  /**
+   * The group's first keys after `after`, the number of all its keys, and the number of the shard that follows its
+   * last.
+   */
   'browse.keys': {
     args: { readonly prefix: string; readonly after: string | null };
     answer: Some<ListedObject> & { isCurrent: boolean; count: number; end: number };

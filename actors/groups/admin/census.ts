@@ -1,20 +1,23 @@
-/** What a census of stored objects has found, as programs, operators and the node's readiness learn it. */
+/**
+ * The report of a *census*, for programs, operators and the node's readiness. A census walks over all stored objects of
+ * a type, and checks that the present code can read them. A *migration* also rewrites them.
+ */
 
-/** What to begin before the report. A `recount` only reads. Neither begins anew while it is under way. */
+/** The walk to start before the report is made. A `recount` only reads. A walk that is in progress is not restarted. */
 export type CensusWish = 'recount' | 'migrate';
 
 /** The census of some shards. */
 export interface CensusReport {
   readonly shards: number;
-  /** Those whose walk has ended. */
+  /** The number of shards whose walk has ended. */
   readonly shardsDone: number;
   /** The objects that the walks have passed, those that they have rewritten, and those that the code cannot take. */
   readonly objects: number;
   readonly rewritten: number;
   readonly failed: number;
-  /** Says why, for some of those. */
+  /** The reasons for some of the failures. */
   readonly failures: readonly string[];
-  /** The versions that the shards run, and the earlier ones in which states and rows were found and left. */
+  /** The versions that the shards run, and the earlier ones in which states and rows are still stored. */
   readonly running: readonly number[];
   readonly states: readonly number[];
   readonly rows: readonly number[];

@@ -37,7 +37,7 @@ export function storedGroups({ incarnation }: Host): string[] {
   );
 }
 
-/** The marks by which the ledger tells which of those are shards. */
+/** The entries of the ledger, the record of durable groups, that say which of these groups are shards. */
 export function shardMarks({ incarnation }: Host): string[] {
   return [...(incarnation.core?.membership.ledger.groupRecords.keys() ?? [])].filter(isShardMark);
 }
@@ -132,7 +132,7 @@ function isDeletedLately(host: Host, group: string): boolean {
   return members.every(({ joined }) => isBefore(deletion, momentOf(domain.id, joined)));
 }
 
-/** Ends the members of groups that are being deleted, or were while this node was away, and removes dead logs. */
+/** Ends the members of groups that are being deleted, or were while this node was away, and removes their logs. */
 export function followDeletions(host: Host, config: Config, before: Config | undefined): void {
   for (const name of config.groups.keys()) {
     const group = markedBy(name);
@@ -163,7 +163,10 @@ function endMembers(host: Host, group: string): void {
   }
 }
 
-/** Waits for the WALs before it takes a turn among the sweeps: a WAL that closes may need such a turn itself. */
+/**
+ * Removes the logs of deleted groups. Sweeps run one at a time, and closing a WAL may need one, so it waits for the
+ * WALs first.
+ */
 function sweep(host: Host, groups: readonly string[], isWitness: boolean): void {
   for (const group of groups) {
     const wal = host.disk?.wals.get(group);

@@ -43,7 +43,7 @@ export function decryptMessage(
 
 type MessagePart = Pick<Said<'call'>, 'length' | 'at' | 'bytes'>;
 
-/** The part of a whole that begins at an offset. */
+/** The part of an encrypted message that begins at an offset. */
 export function partOf(whole: Uint8Array, at: number): MessagePart {
   return { length: whole.length, at, bytes: whole.subarray(at, at + partBytesMax) };
 }
@@ -54,7 +54,7 @@ export class PartialMessage {
   has = 0;
   readonly #parts: Uint8Array[] = [];
 
-  /** Takes a part if it is the next one. Returns the whole with the last part. */
+  /** Takes a part if it is the next one. Returns the whole message with the last part. */
   take({ length, at, bytes }: MessagePart): Uint8Array | undefined {
     if (at !== this.has || bytes.length === 0 || at + bytes.length > length) return undefined;
     this.#parts.push(bytes);

@@ -1,4 +1,4 @@
-/** Lets an operator see, retry and remove failed messages (member/composing/failed-messages.ts). */
+/** Lets an operator see, retry and remove failed messages (a dead-letter queue: see member/composing/failed-messages.ts). */
 import { isSettled } from '../../../lib/member-phase.js';
 import { retrySource } from '../../../lib/trace/format.js';
 import { bodyOf, internal, kindOf, kindOpen, kindSent } from '../../storage/codec/internal.js';
@@ -55,7 +55,9 @@ async function* failuresFrom(offset: number, own: Failure[], layer: LayerBacklog
   if (layer) yield* layer.failed(Math.max(0, offset - own.length));
 }
 
-/** Gives a failed message to the group's function again, or removes it. Resolves when the group cannot lose that. */
+/**
+ * Gives a failed message to the group's function again, or removes it. Resolves when the group has committed the step.
+ */
 export async function settleFailed(
   host: Host,
   group: string,
@@ -71,7 +73,7 @@ export async function settleFailed(
   const payload = step !== 'remove' ? failed[4] : internal(kindSent, new Uint8Array(0));
   checkReady(member, 'total');
   checkLength(member, payload);
-  // the header must not go without its message
+  // the queue needs room for both the header and the message
   if (outbox.last - outbox.accepted + 2 > host.options.queueLengthMax) return 'busy';
   if (step !== 'remove' && whyHeld(member) !== undefined) return 'busy';
   (replica.composing.retried ??= new WeakSet()).add(failed);

@@ -1,4 +1,7 @@
-/** Lets an operator see and end the hold of a restored copy: see member/composing/hold.ts. */
+/**
+ * A backup that is restored under another domain name is *held*: its stored timers and sends do not run. This lets an
+ * operator see the hold and end it. See member/composing/hold.ts.
+ */
 import { isSettled } from '../../../lib/member-phase.js';
 import { internal, kindHold } from '../../storage/codec/internal.js';
 import type { LocalMember } from '../host/local-member.js';

@@ -1,7 +1,7 @@
 /**
- * Writes any value that a message can hold as JSON; `json-reading.ts` reads it back. What JSON has no form for becomes
- * an object with one key that begins with `$`, such as `{"$Map":[[key,value]]}`. A user's key that begins with `$` gets
- * a second `$`.
+ * Writes any value that a message can hold as JSON; operations/json-reading.ts reads it back. What JSON has no form for
+ * becomes an object with one key that begins with `$`, such as `{"$Map":[[key,value]]}`. A user's key that begins with
+ * `$` gets a second `$`.
  */
 import { ShownRef } from './values.js';
 

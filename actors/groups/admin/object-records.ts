@@ -42,14 +42,20 @@ export interface PageQuery extends PageStart {
   readonly only?: 'states';
 }
 
-/** Objects in the order of their keys. Each record is of one moment. A page may be short, or even empty, before the end. */
+/**
+ * Objects in the order of their keys. Each record is a consistent snapshot of its object. A page may be short, or even
+ * empty, before the end.
+ */
 export interface ObjectPage {
   /** `revision` changes with each commit that writes the object's rows. */
   readonly objects: readonly (ObjectRecord & { readonly revision: string })[];
   readonly next: PageStart | null;
   /** The number of the shard's failed sends and timers. */
   readonly failed: number;
-  /** In the first shard of a group: the number of the group's outgoing sends that a restored copy holds. */
+  /**
+   * In the first shard of a group: the number of the group's outgoing sends that come from a restored backup, and wait
+   * for `hold release`.
+   */
   readonly held?: number;
 }
 
@@ -74,14 +80,14 @@ export interface ImportBatch {
   readonly parts: readonly ImportPart[];
 }
 
-/** What has become of a part. One that `isPassing` has failed for no fault of its own, and may yet commit. */
+/** What has become of a part. `isPassing`: the failure is transient, and the part may yet commit. */
 export type PartOutcome = 'created' | 'replaced' | 'kept' | 'drafted' | 'started' | { why: string; isPassing: boolean };
 
 /** A cell of CSV, or a field of a row in JSON. */
 export interface PlainField {
   /** Undefined for a state that has no fields. */
   readonly name: string | undefined;
-  /** What it may mean, the likeliest first. `undefined` leaves the field out. */
+  /** The possible values of the field, the likeliest first. `undefined` leaves the field out. */
   readonly readings: readonly unknown[];
   /** For a number in another notation than JavaScript's, such as `1.234,5`: `1234.5`. Null if its decimal mark is not clear. */
   readonly numeral?: string | null | undefined;
@@ -107,12 +113,14 @@ export interface ImportRemark {
   readonly column?: string | undefined;
 }
 
-/** The command prints one warning of each kind. `comma` and `guessed` only tell it the marks of numbers. */
+/**
+ * The command prints one warning of each kind. `comma` and `guessed` only tell it which decimal marks the numbers have.
+ */
 export interface ImportWarning extends ImportRemark {
   readonly kind: 'shape' | 'text' | 'null' | 'blank' | 'missing' | 'zone' | 'comma' | 'guessed';
 }
 
-/** The first part or row that the type cannot take, and the most that one commit may have. */
+/** The first part or row that the type cannot take, and the most bytes that one commit may have. */
 export interface ImportCheck {
   readonly fault: ImportRemark | null;
   readonly bytesMax: number;

@@ -29,7 +29,7 @@ const pollMillis = 25;
 /** A session that was idle for this many milliseconds is not reused, since the node may forget it at any time. */
 const staleMillis = 20_000;
 
-/** An operator's way to a domain. */
+/** An operator's connection to a domain. */
 export interface AdminChannel {
   readonly identity: Identity;
   readonly clock: SessionClock;
@@ -42,10 +42,10 @@ export interface AdminChannel {
   send(to: NodeInfo, message: Omit<AdminRpc, 'proof'>): void;
 }
 
-/** See the top of this file. */
+/** Sends admin requests to the nodes of a domain, over one session for each node. */
 export class Operator {
   readonly #sessions = new Map<Incarnation, AdminSession>();
-  /** The end of the last call to each node. */
+  /** The last call to each node. The next one waits for it. */
   readonly #turns = new Map<Incarnation, Promise<unknown>>();
   /** The node that has answered last. Asking it first keeps the pages of a list at one node. */
   #last: Incarnation | undefined;

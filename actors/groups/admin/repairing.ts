@@ -9,11 +9,13 @@ import { repairMillisMax } from '../member/repairing/digests.js';
 
 const pollMillis = 20;
 
-/** Resolves with the nodes whose replicas give way: to that of the node `keep`, or else to most. */
+/**
+ * Resolves with the nodes whose states are replaced: by that of the node `keep`, or else by the one that most replicas
+ * have.
+ */
 export async function repairGroup(member: LocalMember, keep = ''): Promise<readonly string[]> {
   const { replica, host, group, settings, merging, outbox } = member;
-  const { order } = member.settings;
-  if (settings.kind === 'plain' || order !== 'total' || merging)
+  if (settings.kind === 'plain' || settings.order !== 'total' || merging)
     throw new RequestFailed('failed', `the members of '${group}' need not be equal, so there is nothing to repair`);
   if (!isSettled(member)) throw new RequestFailed('failed', `a member of '${group}' is not ready; try again later`);
   checkReady(member, 'total');

@@ -47,7 +47,7 @@ export interface JobRow {
   readonly progress: EncodedValue | number;
 }
 
-/** A lock or a lead that somebody holds. */
+/** A lock that somebody holds, or an election that has a leader. */
 export interface LockRow {
   /** Such as `lock 'till'` or `leader 'clock'`. */
   readonly title: string;
@@ -92,12 +92,15 @@ export interface FailedRow {
 
 /** The arguments and the answer of each action. */
 export interface AdminActions extends BrowsingActions {
-  /** The durable groups that a node knows of, also those without members. It needs no group. For marks see `storedShard`. */
+  /**
+   * The durable groups that a node knows of, also those without members. It needs no group. `withMarks` adds the
+   * entries that say which are shards.
+   */
   'groups.stored': { args: { readonly withMarks: true } | null; answer: readonly string[] };
 
   /**
-   * The steps of a backup: see `backup/cutting.ts`. Use `sendTo`. A hold answers with its configuration's number. With
-   * `prepares` it holds nothing yet, and answers as does `Preparation.advance`.
+   * The steps of a backup: see backup/pinning.ts. Use `sendTo`. `backup.hold` pauses sends, and answers with the number
+   * of the node's configuration. With `prepares` it only takes checkpoints, and answers as does `Preparation.advance`.
    */
   'backup.hold': { args: { id: string; prepares?: true }; answer: number };
   'backup.pin': {
@@ -105,7 +108,10 @@ export interface AdminActions extends BrowsingActions {
     answer: {
       stored: string[];
       marks: string[];
-      /** For `splitAt` see `Children`. `needs` is a group that has to be among them. */
+      /**
+       * For `splitAt` see `Children` in backup/trimming.ts. `needs` is a group, split off this one, that the backup
+       * must include.
+       */
       logs: {
         group: string;
         salt: number;
@@ -127,7 +133,7 @@ export interface AdminActions extends BrowsingActions {
   /** Answers with the milliseconds of the hold. */
   'backup.end': { args: { id: string }; answer: number };
 
-  /** Both answer whether the group had the hold of a restored copy. */
+  /** Both answer whether the group was holding back the work from a restored backup: see holds.ts. */
   'hold.show': { args: null; answer: boolean };
   'hold.release': { args: null; answer: boolean };
 
@@ -209,7 +215,7 @@ export interface AdminActions extends BrowsingActions {
   'failed.afresh': AdminActions['failed.retry'];
   'failed.remove': AdminActions['failed.retry'];
 
-  /** Answers with the nodes whose replicas give way. */
+  /** Answers with the nodes whose states are replaced. */
   'group.repair': { args: { readonly keep: string | undefined }; answer: readonly string[] };
   'versions.show': { args: null; answer: Versions };
   'versions.switch': { args: null; answer: number };
@@ -220,7 +226,7 @@ export interface AdminActions extends BrowsingActions {
 
   /** The names of the sharded actors that a node has spawned. It needs no group. */
   'shards.names': { args: null; answer: readonly string[] };
-  /** What is wrong with them, by name. It needs no group, and is served as summaries are: see serving.ts. */
+  /** What is wrong with those actors, by name. It needs no group, and is not logged: see `troublesAt` in serving.ts. */
   'shards.troubles': { args: null; answer: ReadonlyMap<string, Troubles> };
   /** Why a node's program was refused under the group's name; null if it was not. The group need not exist: use `sendTo`. */
   'shards.refusal': { args: null; answer: string | null };
@@ -261,7 +267,7 @@ export interface AdminActions extends BrowsingActions {
   /** These two go to any node that has spawned the type. An import may write only the first parts, and answers for those. */
   'objects.check': { args: Pick<ImportBatch, 'parts'> & { readonly rows?: readonly PlainRow[] }; answer: ImportCheck };
   'objects.import': { args: ImportBatch; answer: readonly PartOutcome[] };
-  /** So do these. They answer at once, with what the walks have found so far. */
+  /** These two also go to any such node. They answer at once, with what the census has found so far. */
   'objects.census': { args: 'recount' | null; answer: CensusReport };
   'objects.migrate': { args: null; answer: CensusReport };
   /** Answers whether the object was stored. */

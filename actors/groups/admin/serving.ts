@@ -30,7 +30,7 @@ export type NodeActions = (group: string) => { readonly [A in Action]?: Operator
 
 /** The actions that a node's program offers to operators. */
 class Offers {
-  /** The oldest offer of an action serves. */
+  /** By group. If several offers have the same action, the oldest one serves it. */
   readonly byGroup = new Map<string, Set<{ readonly actions: Actions }>>();
 }
 
@@ -55,7 +55,7 @@ export async function serve(
   bytes: Uint8Array,
 ): Promise<Uint8Array> {
   try {
-    // the node's turn has to end first
+    // an action must not run in the middle of the run loop's turn
     await Promise.resolve();
     const value = await carryOut(host, own, operator, requestIn(decodeValue(bytes, host.refs)));
     return encodeValue({ ok: true, value } satisfies AdminAnswer, host.refs);
@@ -81,8 +81,8 @@ function actionFor(host: Host, own: NodeActions, { group, action }: AdminRequest
 }
 
 /**
- * An open page asks this every few seconds, also without its token. As with summaries, the log gets no line, and the answer has
- * the groups that `authorize` would let the operator enter.
+ * The problems of a node's sharded actors. The inspector polls this every few seconds, also for visitors without its
+ * token. So it is not logged, and covers only the groups that `authorize` would let the operator enter.
  */
 function troublesAt(host: Host, operator: ObserverIdentity): Map<string, unknown> {
   const all = new Map<string, unknown>();
@@ -112,7 +112,7 @@ async function carryOut(host: Host, own: NodeActions, operator: ObserverIdentity
     host.log.info(`operator ${fields.operator} reads`, fields);
     return run(args as never);
   }
-  // the line comes first, since the process may not live to see the end
+  // logs before the change, since the process may die during it
   host.log.warn(`operator ${fields.operator} ${oneLine(changes(args as never))}`, fields);
   try {
     return await run(args as never);

@@ -1,4 +1,7 @@
-/** What is wrong with sharded actors, as one node knows it. It has no user's data, since pages show it without the token. */
+/**
+ * What is wrong with sharded actors, as one node knows it. It has no user's data, since the inspector shows it without
+ * its access token.
+ */
 import type { ShardCounts } from '../host/member-parts/sharded-status.js';
 import type { PendingSends } from '../types/domain.js';
 
@@ -13,7 +16,7 @@ export interface Troubles extends StuckMessages {
   readonly unreadable: readonly string[];
 }
 
-/** Counts the rows of reports that say what holds them up: see member/composing/describing.ts. */
+/** Counts the stuck messages in a report of pending sends: see member/composing/describing.ts. */
 export function stuckIn(sends: readonly PendingSends[]): StuckMessages {
   const stuck = { failing: 0, failed: 0, held: 0 };
   for (const { target, count, why } of sends)

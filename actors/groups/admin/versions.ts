@@ -6,18 +6,21 @@ import { Rollout } from '../member/versions/rollout.js';
 import { InvalidOption, NotAMember } from '../errors/errors.js';
 import type { Versions } from '../types/versions.js';
 
-/** A switch polls its progress so often, and gives announcements so many polls from the end of the member's join. */
+/**
+ * A switch polls its progress so often. It gives the other members so many polls to announce their versions, counted
+ * from the end of this member's join.
+ */
 const pollMillis = 50;
 const pollsOfGrace = 20;
 
-/** See `versions`. */
+/** Implements `versions` of api/versions.ts. */
 export function describeVersions(member: LocalMember): Versions {
   const { version, view } = member.replica;
   const nodes = Object.fromEntries(view?.members.map(({ name }) => [name, [version]]) ?? []);
   return member.extensions.find(Rollout)?.describe() ?? { current: version, nodes, unneeded: [] };
 }
 
-/** See `switchVersion`. */
+/** Implements `switchVersion` of api/versions.ts. */
 export async function switchNow(member: LocalMember): Promise<number> {
   const rollout = member.extensions.find(Rollout);
   if (!rollout) throw new InvalidOption(`'${member.group}' has no other version: give it version and previous`);

@@ -1,4 +1,7 @@
-/** The public API on which objects and tools are built. It lacks only backups, since a restore is built on those in turn. */
+/**
+ * The public API on which objects and tools are built. It lacks only backups, since a restore depends on objects and
+ * tools.
+ */
 import './nact-types.js';
 
 export { domain, leaveDomain, ready } from './domain.js';

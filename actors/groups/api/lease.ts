@@ -1,4 +1,7 @@
-/** The node's lease, judged by the clocks of this very moment: see lib/membership/lease.ts. */
+/**
+ * Checks the node's lease against the present time, rather than that of the core's last step: see
+ * lib/membership/lease.ts.
+ */
 import { type ReadIndex, readIndexOf } from '../../../lib/group/leased-reads.js';
 import { hasLease as hasLeaseAt, wantLease } from '../../../lib/membership/lease.js';
 import type { Node } from '../../../lib/state/node.js';
@@ -13,7 +16,10 @@ export function hasLease(host: Host): boolean {
   return true;
 }
 
-/** The trace's time, to be read before the lease is judged. The process may freeze before it writes the record. */
+/**
+ * The timestamp for a lease's trace record. Read it before the lease is checked, since the process may stall before it
+ * writes the record.
+ */
 export function traceTime({ incarnation, runtime }: Host): number {
   return incarnation.trace ? runtime.nanos() : 0;
 }

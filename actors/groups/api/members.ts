@@ -131,7 +131,10 @@ export function read<State, Result>(
   return member.isDurable && options?.lease ? readDurably(member, f, options) : readMember(member, f, options);
 }
 
-/** {@link read} under a lease in a durable group. No later read may lack what this one shows, so it waits for the disks. */
+/**
+ * {@link read} under a lease in a durable group. It waits until all members have the state on disk, so that no crash
+ * can undo what it has shown.
+ */
 async function readDurably<State, Result>(
   member: LocalMember,
   f: (state: State, at: ReadContext) => Result,
@@ -146,7 +149,7 @@ async function readDurably<State, Result>(
   try {
     return await readMember(member, look, options);
   } finally {
-    // an error of `f` tells of the state too
+    // an error of `f` reveals the state too, so it also waits
     await seen.onDisks;
   }
 }
@@ -382,7 +385,10 @@ function explainMember(member: LocalMember): Explanation {
   };
 }
 
-/** A holder explains its own member. Any other process goes by the domain, and by the placement if it has one. */
+/**
+ * Explains a shard by this node's member of its group. Without one, it uses the domain's configuration, and the table
+ * of shards if this node has that.
+ */
 function explainShard({ host, group: address, route }: OutsideGroup, withGroups: boolean): Explanation {
   const name = ownerOfGroup(address);
   const shard = shardAt(address);

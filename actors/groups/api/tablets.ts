@@ -3,7 +3,7 @@ import type { Ref } from 'nact';
 import { hostOf } from '../host/registry.js';
 import type { TabletData, TabletRows } from '../../storage/store/tablet-types.js';
 
-/** Opens tablets within the node's bound on memory. */
+/** Opens tablets, the stored rows of shards, through the node's bounded cache. */
 export function tabletsOf(ref: Ref<never>): { open(data: TabletData): TabletRows } {
   return hostOf(ref).shards.tablets;
 }

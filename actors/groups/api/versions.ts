@@ -1,4 +1,4 @@
-/** `versions` and `switchVersion`: where a deploy stands, and the word to finish it. */
+/** `versions` and `switchVersion`: where a deploy stands, and the call that completes it. */
 import { memberOf } from '../host/registry.js';
 import { describeVersions, switchNow } from '../admin/versions.js';
 import type { GroupRef } from '../types/group-ref.js';

@@ -1,4 +1,7 @@
-/** `isWritable` and `readiness`: the answers to probes. They ask the core, since the members' own statuses wait in mailboxes. */
+/**
+ * `isWritable` and `readiness`, for health checks. They ask the core, since a change of a member's own status may still
+ * wait in its mailbox.
+ */
 import { inspect } from 'node:util';
 import type { Ref } from 'nact';
 import { faultOf, isLeaving, isSending, isSettled } from '../../../lib/member-phase.js';
@@ -92,16 +95,18 @@ export function readiness(system: Ref<never>): Readiness {
   const members = membersOf(host).filter(({ group }) => !host.shards.routes.has(group));
   const obstacles = host.life.isFinishing ? ['this node leaves'] : obstaclesOf(host, members);
   const risks: string[] = [];
+  const { incidents } = host.members;
+  const ofNode = host.life.readiness;
   const faults = [
-    ...host.members.incidents.faults,
+    ...incidents.faults,
     ...[...host.members].map(([group, member]) => [group, faultOf(member)] as const),
   ];
   for (const [group, fault] of faults) {
-    if (fault === undefined || host.shards.routes.has(group) || host.members.incidents.refusals.has(group)) continue;
-    (host.life.readiness.wasReady ? risks : obstacles).push(`the member of '${group}' has stopped: ${fault}`);
+    if (fault === undefined || host.shards.routes.has(group) || incidents.refusals.has(group)) continue;
+    (ofNode.wasReady ? risks : obstacles).push(`the member of '${group}' has stopped: ${fault}`);
   }
-  const said = [...host.life.readiness.probes].flatMap((probe) => probe() ?? []);
-  (host.life.readiness.wasReady ? risks : obstacles).push(...said);
+  const said = [...ofNode.probes].flatMap((probe) => probe() ?? []);
+  (ofNode.wasReady ? risks : obstacles).push(...said);
   for (const member of members) {
     const { awaited = [], others = [] } = member.sharded?.shortages() ?? {};
     (member.life.wasReady ? risks : obstacles).push(...awaited);
@@ -112,8 +117,7 @@ export function readiness(system: Ref<never>): Readiness {
   for (const { replica } of host.members.values())
     for (const { why, isNewer } of replica.comparing.differences?.values() ?? [])
       (isNewer ? obstacles : risks).push(why);
-  if (obstacles.length === 0)
-    for (const each of [host.life.readiness, ...members.map(({ life }) => life)]) each.wasReady = true;
+  if (obstacles.length === 0) for (const each of [ofNode, ...members.map(({ life }) => life)]) each.wasReady = true;
   const reasons = [...obstacles, ...risks];
   const stopReasons = [...reasons, ...stopObstaclesOf(host, members)];
   const canStop = stopReasons.length === 0;
@@ -150,19 +154,17 @@ function obstaclesOf(host: Host, members: readonly LocalMember[]): string[] {
 
 /** False also if the process has just resumed from so long a stall that the others may have gone on without it. */
 function isRunning(host: Host): boolean {
-  const { runtime, options } = host;
-  const { phase } = host.life;
+  const { runtime, options, life } = host;
   const { core } = host.incarnation;
-  if (phase !== 'running' || core?.leavingDomain !== 'no') return false;
+  if (life.phase !== 'running' || core?.leavingDomain !== 'no') return false;
   followClock(host);
   return core.domain?.nodes.length === 1 || runtime.now() - core.membership.detector.awakeAt <= options.timeout;
 }
 
 function canWrite(member: LocalMember): boolean {
-  const { host, group, outbox } = member;
-  const { queueLengthMax } = member.props;
+  const { host, group, outbox, props } = member;
   const { core } = host.incarnation;
   const status = core && coreOf(core, group).groups.get(group)?.status;
   if (!isSending(member) || !isSettled(member) || (status !== 'active' && status !== 'changing')) return false;
-  return outbox.last - outbox.accepted < queueLengthMax && member.sharded?.isAccepted() !== false;
+  return outbox.last - outbox.accepted < props.queueLengthMax && member.sharded?.isAccepted() !== false;
 }

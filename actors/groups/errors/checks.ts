@@ -66,7 +66,10 @@ export function checkFunction(name: string, value: unknown): void {
   if (typeof value !== 'function') throw invalid(name, 'a function', value);
 }
 
-/** Picks the named options that are set, so that other processes' limits stay. Undefined if none is. */
+/**
+ * Picks the named options that are set, so that defaults do not override the limits that other processes have set.
+ * Undefined if none is.
+ */
 export function onlyGiven<T extends object>(options: object, names: readonly (keyof T)[]): Partial<T> | undefined {
   const given = names.map((name) => [name, (options as T)[name]]).filter(([, value]) => value !== undefined);
   return given.length > 0 ? (Object.fromEntries(given) as Partial<T>) : undefined;

@@ -1,8 +1,8 @@
 /**
- * The names under which classes of errors travel.
+ * Maps classes of errors to names and back, so that an error keeps its class when it is sent to another process.
  *
- * Invariant: only a list decides an error's class, never what this process has thrown or loaded. So a call gives the same
- * class wherever its method runs.
+ * Invariant: only a list decides an error's class, never what this process has thrown or loaded. So a call gives the
+ * same class wherever its method runs.
  */
 import {
   AskFailed,
@@ -38,7 +38,7 @@ import { TransportError } from '../../../transport/errors.js';
 import type { ErrorData, Reviver } from '../../storage/codec/thrown.js';
 import { JobFailed, ToolFull, WaitTimedOut } from './tools.js';
 
-/** Its constructor is never called, and may be private. */
+/** A class of errors. Its constructor is never called, and may be private. */
 export type ErrorClass = { readonly prototype: Error; readonly name: string };
 
 /** Classes by their names. */
@@ -47,7 +47,7 @@ export type ErrorList = Readonly<Record<string, ErrorClass>>;
 /** The method by which an object's ref gives the classes of its type. */
 export const errorClassesOf = Symbol('errorClassesOf');
 
-/** The method by which it gives only those that its definitions list. */
+/** The method by which an object's ref gives only the classes that its definitions list. */
 export const listedErrorsOf = Symbol('listedErrorsOf');
 
 const builtIn = { AggregateError, EvalError, RangeError, ReferenceError, SyntaxError, TypeError, URIError };
@@ -87,7 +87,7 @@ const ofLibrary = {
   WouldDeadlock,
 };
 
-/** Those of JavaScript and of the library, and some more. */
+/** A registry of classes: those of JavaScript, those of the library, and those in the given lists. */
 export class ErrorClasses implements Reviver {
   readonly #prototypes = new Map<string, object>();
   readonly #names = new Map<unknown, readonly string[]>();
@@ -101,7 +101,7 @@ export class ErrorClasses implements Reviver {
     }
   }
 
-  /** That of the class with this name. */
+  /** The prototype of the class with this name. */
   prototypeOf(name: string): object | undefined {
     return this.#prototypes.get(name);
   }
@@ -130,7 +130,7 @@ export function isBuiltIn(prototype: unknown): boolean {
   return [...Object.values(builtIn), DOMException].some((each) => each.prototype === prototype);
 }
 
-/** The nearest first. */
+/** The prototype chain of a value, the nearest first. */
 export function prototypesOf(value: object): object[] {
   const prototype = Reflect.getPrototypeOf(value);
   return prototype ? [prototype, ...prototypesOf(prototype)] : [];

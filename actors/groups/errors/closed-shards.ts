@@ -1,4 +1,7 @@
-/** Tells the `GroupRefused` of a shard that waits for the right program from that of a process which is refused for good. */
+/**
+ * A shard is *closed* while no process runs a program that is compatible with it. Its calls then fail with
+ * `GroupRefused`. This set tells those errors from the ones of a process that is refused for good.
+ */
 const errors = new WeakSet<object>();
 
 /** Marks the error of such a shard. */

@@ -1,7 +1,7 @@
 /** Runs long checks of states in small steps, so that they hold up no message. */
 import type { Host } from './host.js';
 
-/** A check begins so long after a change, and encodes one chunk at each step. In milliseconds. */
+/** The delay from a change to its check, and the pause between two steps of a check, in milliseconds. */
 const delayMillis = 1000;
 const stepMillis = 100;
 
@@ -15,7 +15,10 @@ class Turns {
 export class BackgroundCheck {
   #isDue = false;
   #steps: Iterator<void> | undefined;
-  /** Listing the keys of a huge object holds the process up. So a long step makes the check much rarer. */
+  /**
+   * The delay before the next check. A step may block the process, as when it lists the keys of a huge object, so the
+   * delay grows with the longest step.
+   */
   #restMillis = delayMillis;
 
   constructor(

@@ -9,7 +9,7 @@ export function followClock({ clock, incarnation }: Host): void {
   clock.follow(incarnation.core);
 }
 
-/** Calls `f` with this node's part of a group, if it has one. The core's wall clock is up to date then. */
+/** Updates the core's wall clock, and calls `f` with the core's state of a group, if the core has that group. */
 export function withGroup<T>(host: Host, name: string, f: (core: Node, group: Group) => T): T | undefined {
   followClock(host);
   const core = host.incarnation.core && coreOf(host.incarnation.core, name);

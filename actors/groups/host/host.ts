@@ -43,7 +43,7 @@ interface Services {
 /** A nact system in a domain. Each part owns its state. */
 export interface Host extends Services {
   readonly life: NodeLife;
-  /** The core, and what ends with it. node/restart.ts replaces it when the node has been excluded. */
+  /** The core, and the state that lasts as long. node/restart.ts replaces it when the node has been excluded. */
   incarnation: IncarnationState;
   /** The domain's latest configuration, from any incarnation. It completes when the node ends. */
   readonly domain: BehaviorSubject<Config | undefined>;
@@ -65,7 +65,7 @@ export function tell(host: Host, event: NodeEvent): void {
   host.loop.wake();
 }
 
-/** Tells the trace and the inspector what becomes of the state of one side of a partition. */
+/** Reports a step in the merge of a partitioned group to the trace and the inspector. */
 export function recordMerging({ incarnation, observers }: Host, record: TraceRecord): void {
   incarnation.trace?.record(record);
   observers.watcher?.merging(record);

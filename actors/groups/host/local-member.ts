@@ -70,7 +70,7 @@ export interface LocalMember extends Spawned {
   readonly extensions: Extensions;
   /** The number of dropped messages: those that the full queue has refused, and those that could not be decoded. */
   dropped: number;
-  /** Set if the group is the placement of sharded actors. */
+  /** Set if the group is the *placement* of sharded actors, which assigns their shards to nodes. */
   sharded: ShardedStatus | undefined;
 }
 
@@ -91,7 +91,7 @@ export function createMember(spawned: Spawned): LocalMember {
   };
 }
 
-/** Makes the member runnable, if it has items and no batch will take them. */
+/** Queues the member in the run loop, if its mailbox has items and it is neither queued nor running. */
 export function schedule(member: LocalMember): void {
   if (member.mailbox.isEmpty || !member.batch.becomeRunnable()) return;
   if (member.actor.shutdownPeriod !== undefined) member.actor.clearTimeout();

@@ -1,4 +1,7 @@
-/** The only place that assigns a member's phase. lib/member-phase.ts decides; lifecycle.ts carries out the effects. */
+/**
+ * The only place that assigns a member's phase. lib/member-phase.ts decides; member/lifecycle/lifecycle.ts carries out
+ * the effects.
+ */
 import { type MemberEffect, type MemberEvent, type ReplicaEvent, stepMember } from '../../../lib/member-phase.js';
 import type { LocalMember } from './local-member.js';
 

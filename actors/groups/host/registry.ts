@@ -73,7 +73,10 @@ export function logFieldsOf(ref: NactRef): object {
   return { actor: String(ref.path), ...(member && { group: member.group, view: member.replica.viewInfo?.id }) };
 }
 
-/** Logs a line about what other nodes do to a member of this node. Such lines are limited: see {@link LimitedLog}. */
+/**
+ * Logs a line about what other nodes do to a member of this node. Such lines are rate-limited: see
+ * logging/log-limit.ts.
+ */
 export function noteOf(
   { host, group, ref }: LocalMember,
   level: 'error' | 'warn',

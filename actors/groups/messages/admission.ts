@@ -1,10 +1,13 @@
 /**
- * Requests from outside the group. A client sends each request to one member, which either multicasts it or refuses it.
+ * Requests from outside the group. A client sends each request to one member, its *contact*, which either multicasts it
+ * or refuses it.
  *
- * Requests do not wait for the messages in the member's mailbox. `accept` sees them one at a time, in the order of arrival.
+ * Requests do not wait for the messages in the member's mailbox. `accept` sees them one at a time, in the order of
+ * arrival.
  *
- * The requests of one client stay in order. Each names the one that the client sent to this member before it. If the member refuses a
- * request for now, it also refuses the later ones of that client, and the client sends them all again in order.
+ * The requests of one client stay in order. Each names the one that the client sent to this member before it. If the
+ * member refuses a request for now, it also refuses the later ones of that client, and the client sends them all again
+ * in order.
  */
 import { clientsMax } from '../../../lib/limits.js';
 import type { GroupItem } from '../../../lib/events.js';
@@ -34,7 +37,10 @@ function admissionOf(member: LocalMember): RequestAdmission {
   return (member.sending.admission ??= { waiting: new Queue(), waitingBytes: 0, busy: false, handled: new Map() });
 }
 
-/** Lets a member that is about to leave turn other nodes away. Under load its outbox would never be empty. */
+/**
+ * Makes a member that is about to leave refuse the requests of other nodes. Under load its outbox would otherwise never
+ * drain.
+ */
 export function closeAdmission(member: LocalMember): void {
   admissionOf(member).isClosed = true;
   returnRequests(member);
@@ -42,8 +48,7 @@ export function closeAdmission(member: LocalMember): void {
 
 /** Queues a request that has arrived, or refuses it for now if too many wait. */
 export function takeRequest(member: LocalMember, item: Extract<GroupItem, { kind: 'request' }>): void {
-  const { host } = member;
-  const { queueLengthMax } = member.props;
+  const { host, props } = member;
   const admission = admissionOf(member);
   const { kind, previous, payload } = item;
   const request: RequestItem = { kind, request: item.request, previous, payload, incarnation: host.incarnation };
@@ -51,7 +56,7 @@ export function takeRequest(member: LocalMember, item: Extract<GroupItem, { kind
   if (previous === 0) admission.handled.delete(item.request.client);
   const { length } = payload;
   const isTooMuch = admission.waitingBytes > 0 && admission.waitingBytes + length > host.options.queueBytesMax;
-  if (admission.waiting.length >= queueLengthMax || isTooMuch) {
+  if (admission.waiting.length >= props.queueLengthMax || isTooMuch) {
     refuse(member, request, 'too many requests wait here', true);
   } else {
     admission.waiting.push(request);
@@ -129,7 +134,8 @@ function answerProbe(member: LocalMember, client: RequestItem['request']['client
   if (body.length === 0) return probeAnswers[isCongested(member) ? 'backlogged' : 'free'];
   if (body[0] === ProbeQuestion.stays) {
     if (isSettled(member) && !host.life.isFinishing) return probeAnswers.stays;
-    // the asker tries its next contact, but not for ever: the probe holds up its later requests
+    // a refusal for now sends the client to its next contact; every third is final, since the probe blocks the client's
+    // later requests
     const asked = (admissionOf(member).askedToStay ??= new Map<string, number>());
     const count = (asked.get(client) ?? 0) + 1;
     asked.set(client, count);
@@ -176,19 +182,30 @@ function settle(member: LocalMember, item: RequestItem, verdict: unknown): void 
   }
 }
 
-/** The shards of a group share one queue. Requests leave half of it, since a commit without room would end all terms. */
-function crowdsOutCommits({ replica, outbox, host, props: { queueLengthMax } }: LocalMember): boolean {
+/**
+ * True if requests have filled half of the queue that a group's shards share. The rest is reserved for commits, since a
+ * commit without room would depose the coordinators of all these shards.
+ */
+function crowdsOutCommits({ replica, outbox, host, props }: LocalMember): boolean {
   if ((replica.systemState?.width ?? 1) === 1) return false;
-  return 2 * (outbox.last - outbox.accepted) > queueLengthMax || 2 * queuedBytes(outbox) > host.options.queueBytesMax;
+  return (
+    2 * (outbox.last - outbox.accepted) > props.queueLengthMax || 2 * queuedBytes(outbox) > host.options.queueBytesMax
+  );
 }
 
-/** A command to a shard, such as a read, sends nothing. So it waits only behind its client's other calls. */
+/**
+ * True if a request may bypass backpressure: a command to a shard, such as a read, causes no sends. It still waits
+ * behind its client's held calls.
+ */
 function mayPass(member: LocalMember, { request, payload }: RequestItem): boolean {
   if (!member.host.shards.routes.has(member.group) || member.sending.gate?.lanes.has(request.client)) return false;
   return ifPossible(() => (decodeRequest(member, payload) as readonly unknown[])[0]) === null;
 }
 
-/** Lets a request wait for a slow target. Drops those that its client has given up, so the client's limits bound the rest. */
+/**
+ * Queues a request under backpressure. Drops those that its client has given up, so the client's limits bound the
+ * queue.
+ */
 function holdRequest(member: LocalMember, item: RequestItem): void {
   const { request, payload, incarnation } = item;
   const { client, number, lowest } = request;
@@ -205,7 +222,8 @@ function holdRequest(member: LocalMember, item: RequestItem): void {
 }
 
 /** Remembers that a request was let in or refused for good. Forgets the oldest client if there are too many. */
-function noteHandled(member: LocalMember, { request: { client, number } }: RequestItem): void {
+function noteHandled(member: LocalMember, { request }: RequestItem): void {
+  const { client, number } = request;
   const { handled } = admissionOf(member);
   const last = handled.get(client);
   if (last === undefined) setRecent(handled, client, number, clientsMax);

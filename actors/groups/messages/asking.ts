@@ -94,7 +94,7 @@ function begin<Msg>(ref: GroupRef<Msg>, message: Msg, options: AskOptions, isRea
 // eslint-disable-next-line @typescript-eslint/no-explicit-any
 type AnyMessage = any;
 
-/** The members that replies have named, for one configuration of the domain. It is an extension of the node. */
+/** Caches the `Member` objects of replies, for one configuration of the domain. It is an extension of the node. */
 class Repliers {
   config: Config | undefined;
   /** By group, and then by node. */
@@ -141,7 +141,7 @@ class RunningAsk implements PendingRequest {
     this.asked = asked;
   }
 
-  /** Checks the options, and sends the question or lets it wait for a slow target. */
+  /** Checks the options, and sends the question or queues it under backpressure. */
   send(message: unknown, options: AskOptions): void {
     const { target, timeout } = this;
     const { host, group } = target;
@@ -210,7 +210,7 @@ class RunningAsk implements PendingRequest {
     this.subject?.complete();
   }
 
-  /** The core minds the time of a request. One that may not reach the core in time gets a timer. */
+  /** The core enforces a request's timeout. A request that may not reach the core in time gets a timer here. */
   private noteSent(number: number): void {
     const { target } = this;
     const { incarnation, runtime } = target.host;
@@ -245,7 +245,7 @@ class RunningAsk implements PendingRequest {
     if (outcome === 'ok' || (outcome === 'timeout' && has(seemsMute) && !has(notYet))) {
       if (replies.length > 0) return undefined;
       const isSomebodyThere = has(seemsMute) || has(notYet);
-      // no function has thrown, or made a reply that cannot be sent: none can reply
+      // no member has reported a failure, so their functions take no context to reply with
       if (isSomebodyThere && missing.length === silent.length)
         return new AskTimedOut(group, timeout, [], missing, maybeDone, cannotReply);
       why = isSomebodyThere ? 'the first member to answer gave no reply' : 'no member that could reply is left';

@@ -1,8 +1,10 @@
 /**
- * Holds back a group's outside callers while its sends pile up, here or further down a chain (rule M11).
+ * Backpressure for `ctx.send`: holds back a group's callers while too many of its sends are unconfirmed, or too many of
+ * a downstream group's (rule M11).
  *
- * A held call has no multicast number yet, so markers, timers and the sends of other groups pass it. That is why a
- * cycle cannot wait for itself. Each caller's calls stay in their order.
+ * A held call has no multicast number yet, so the library's own multicasts, timers and the sends of other groups
+ * overtake it. That is why a cycle of groups cannot deadlock. Each caller has a queue, its *lane*, so its calls stay in
+ * order.
  */
 import { AsyncResource } from 'node:async_hooks';
 import { backlogBytesHigh, backlogHigh } from '../../../lib/limits.js';
@@ -24,11 +26,14 @@ import { checkLength, checkReady, send } from './sending.js';
 /** The caller that uses the member's own ref. */
 export const ownCaller = '';
 
-/** A report from down a chain takes time. After one, windows are so many milliseconds apart, and grow by this factor. */
+/**
+ * A downstream group's report of congestion arrives late. So after one, windows are so many milliseconds apart, and
+ * grow only by this factor.
+ */
 const paceMillis = 25;
 const pacedGrowth = 1.2;
 
-/** Callers without a timeout are told if their queue stands still for this long, in milliseconds. */
+/** Callers without a timeout get an error if their queue makes no progress for this long, in milliseconds. */
 const stallMillis = 60_000;
 
 /** Why the group's callers have to wait; undefined if they need not. */
@@ -38,13 +43,15 @@ export function whyHeld(member: LocalMember): string | undefined {
   return isCongested(member) ? 'its targets have not confirmed its sends' : undefined;
 }
 
-/** True if the group's own sends hold back callers, here and up the chain. */
-export function isCongested({ replica: { systemState, failed }, host }: LocalMember): boolean {
+/** True if the group has so many unconfirmed sends that its callers, and those of upstream groups, have to wait. */
+export function isCongested({ replica, host }: LocalMember): boolean {
+  const { systemState, failed } = replica;
   if (!systemState || !isBacklogged(systemState)) return false;
   const shares = outboxSharesOf(systemState);
   let [count, bytes] = [0, 0];
   for (const [target, logs] of systemState.outboxes) {
-    // the callers may be the ones who spawn the target later, so they go on until a message fails
+    // a target that does not exist yet causes no backpressure until a message fails, since the callers may be about to
+    // spawn it
     if (
       logs[0]?.confirmed === 0 &&
       !host.domain.value?.groups.has(groupHolding(host, target) ?? target) &&
@@ -57,10 +64,13 @@ export function isCongested({ replica: { systemState, failed }, host }: LocalMem
   return false;
 }
 
-/** True if a new call has to wait. So has the rest of a large burst: the queue of multicasts could not stop it. */
+/**
+ * True if a new call has to wait. That includes the rest of a large burst, since a multicast cannot be held back once
+ * it is queued.
+ */
 export function mustWait(member: LocalMember): boolean {
-  const { replica, outbox } = member;
-  const { gate } = member.sending;
+  const { replica, outbox, sending } = member;
+  const { gate } = sending;
   if (!gate && !isSource(replica.systemState)) return false;
   const isBusy = gate !== undefined || queuedBytes(outbox) >= backlogBytesHigh || whyHeld(member) !== undefined;
   return isBusy && applyingMember() !== member && !isInTarget();
@@ -90,7 +100,10 @@ export function hold(member: LocalMember, caller: string, call: HeldCall): void 
   if (call.expire && !gate.isWatched) watchStall(member, gate);
 }
 
-/** A target may wait for a held caller in a way that the library cannot see, such as through another actor. */
+/**
+ * Ends the callers' wait with an error if no held call leaves for a long time. A target may wait for a held caller in a
+ * deadlock that the library cannot see, such as through another actor.
+ */
 function watchStall(member: LocalMember, gate: Gate): void {
   const lane = gate.lanes.get(ownCaller);
   gate.isWatched = lane !== undefined;
@@ -108,7 +121,7 @@ function watchStall(member: LocalMember, gate: Gate): void {
   member.host.runtime.after(stallMillis, poll, 'background');
 }
 
-/** Lets a client's requests go up to this number, because the function of a target waits for that one. */
+/** Releases a client's held requests up to this number, because the function of a send's target awaits that request. */
 export function admitUrgent(member: LocalMember, client: string, number: number): void {
   const { gate } = member.sending;
   const lane = gate?.lanes.get(client);
@@ -125,8 +138,8 @@ export function holdMessage(
   go: (copy: unknown) => void,
   fail: HeldCall['fail'],
 ): void {
-  const { codec, outbox, host } = member;
-  const { gate } = member.sending;
+  const { codec, outbox, host, sending } = member;
+  const { gate } = sending;
   checkReady(member, order, isDispatch);
   const bytes = copyOf(codec.encode(message));
   checkLength(member, bytes);
@@ -157,8 +170,8 @@ export function holdMulticast(member: LocalMember, message: unknown, order: Orde
 let provisionalNumber = Number.MAX_SAFE_INTEGER;
 
 /** The number of held calls through the member's own ref. */
-export function ownHeld({ sending: { gate } }: LocalMember): number {
-  return gate?.lanes.get(ownCaller)?.length ?? 0;
+export function ownHeld({ sending }: LocalMember): number {
+  return sending.gate?.lanes.get(ownCaller)?.length ?? 0;
 }
 
 /**
@@ -185,7 +198,7 @@ export function admitHeld(member: LocalMember, gate: Gate): void {
   else if (gate.pace) pause(member, gate);
 }
 
-/** False while a held call would fail for a reason that passes. */
+/** False while a held call would fail for a temporary reason. */
 function canAdmit(member: LocalMember): boolean {
   return isSettled(member) && isSending(member) && member.host.incarnation.core?.quorate !== false;
 }
@@ -194,7 +207,7 @@ function pause(member: LocalMember, gate: Gate): void {
   gate.pace = 'pausing';
   member.host.runtime.after(paceMillis, () => {
     gate.pace = 'ready';
-    // the end of a batch goes on, and also answers the reads that were held
+    // an empty batch is enough: its end calls `admitHeld`, and also answers the reads that were held
     if (member.batch.becomeRunnable()) member.host.loop.enqueue(member);
   });
 }
@@ -227,16 +240,16 @@ export function returnRequests(member: LocalMember): void {
 }
 
 /**
- * Called before a member leaves or ends. Its own held calls go out. If a backlog of sends ends with this member, only
- * dispatches do: the other calls fail, because a confirmation would promise their sends.
+ * Called before a member leaves or ends. Sends its own held calls. If unconfirmed sends are lost with this member, it
+ * sends only dispatches: the other calls fail, since their success would promise that their sends arrive.
  */
 export function endHolding(member: LocalMember, maySend: boolean): void {
   returnRequests(member);
-  const { isDurable, replica, group } = member;
-  const { gate } = member.sending;
+  const { isDurable, replica, group, sending } = member;
+  const { gate } = sending;
   const lane = gate?.lanes.get(ownCaller);
   if (!gate || !lane) return;
-  member.sending.gate = undefined;
+  sending.gate = undefined;
   const losesSends = !isDurable && replica.view?.members.length === 1 && whyHeld(member) !== undefined;
   const error = new NotAMember(group, 'it has left while a slow target held the call back');
   while (maySend && lane.length > 0) {

@@ -1,6 +1,7 @@
 /**
- * The contact's part in `ctx.send`: it checks a batch of sends that came as a request, and multicasts them one by one
- * (codec/send-batch.ts). The target's counters drop repetitions, so it does no harm if the contact gets only half-way.
+ * The receiving end of `ctx.send`. A batch of sends comes as a request to one member of the target group, the
+ * *contact*. That member checks the sends and multicasts them one by one (storage/codec/send-batch.ts). The target
+ * drops duplicates by their numbers, so it does no harm if the contact gets only half-way.
  */
 import type { RequestHead } from '../../../lib/events.js';
 import { nameOf, type NodeId } from '../../../lib/ids.js';
@@ -26,7 +27,9 @@ import { queuedBytes } from '../queues/receipts.js';
 import { GroupFull } from '../errors/errors.js';
 import { roomOf, sendInMembership } from './sending.js';
 
-/** The sends of a batch that may go to the group. A refused one has lost its message, and only takes its number. */
+/**
+ * The sends of a batch that may go to the group. A refused send becomes an empty one, which only uses up its number.
+ */
 export class AdmittedBatch {
   readonly payloads: Uint8Array[] = [];
 
@@ -40,11 +43,11 @@ export function judgeBatch(member: LocalMember, client: NodeId, payload: Uint8Ar
   if (member.merging) return "a group with whenCut: 'both' takes no sends";
   try {
     const batch = unpackBatch(payload);
-    // they would overtake the held sends in its inboxes
+    // sends from a restored backup would overtake those that the target still holds back from the same backup
     if (batch.header.isOfBackup && member.replica.systemState?.held)
       return 'it holds the work from the backup: see nact-groups hold show';
     const width = member.replica.systemState?.width ?? 1;
-    // this only saves work, and keeps `accept` from seeing them: the replicas decide in their order
+    // the replicas check this again at delivery; the early check saves work, and hides such sends from `accept`
     if (sectionsOf(batch.header).some(({ part }) => part >= width)) return `'${member.group}' does not hold that shard`;
     return judgeRest(member, client, new AdmittedBatch(batch));
   } catch (error) {
@@ -73,7 +76,8 @@ function judgeRest(member: LocalMember, client: NodeId, admitted: AdmittedBatch)
   return admitted;
 }
 
-function judgeSend({ behavior: { accept }, host }: LocalMember, id: NodeId, payload: Uint8Array): unknown {
+function judgeSend({ behavior, host }: LocalMember, id: NodeId, payload: Uint8Array): unknown {
+  const { accept } = behavior;
   if (!accept || payload.length === prefixBytes) return true;
   try {
     const message = decodePart(payload, host.refs, messageAt(payload, prefixBytes, payload.length), payload.length);
@@ -116,11 +120,14 @@ export function passOnBatch(member: LocalMember, request: RequestHead, { batch, 
   sendInMembership(member, internal(kindClose, nothing), request);
 }
 
-/** Tells a group that was split off which of the sends from before that are confirmed (rule M14). */
+/**
+ * Tells a group that was split off which of this group's sends from before the split are confirmed. Its own sends wait
+ * for those (rule M14).
+ */
 export function answerInquiry(systemState: SystemState | undefined, body: Uint8Array): string {
   const inquiry = ifPossible(() => unpackInquiry(body));
   if (!inquiry) return 'it is malformed';
-  // a replica that lags may not even have made them
+  // a replica that lags may not even have made these sends
   if (!systemState || inquiry.part < systemState.width) return 'its contact has not applied the split';
   const { held, outboxes } = systemState;
   const logsFor = (target: string) => [...(held?.get(target) ?? []), ...(outboxes.get(target) ?? [])];

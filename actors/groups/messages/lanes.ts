@@ -1,9 +1,12 @@
 /**
- * Takes requests to the group that holds their shard (rule Z17). A group that has split the shard off answers *moved*,
- * and the request goes on to the next holder under a new number.
+ * Routes requests to the group that holds their shard (rule Z17). A group that has split the shard off answers *moved*,
+ * and the request is sent again to the next group, under a new number.
  *
- * Invariant: the requests of one *lane* that are under way are all at one group. The others wait, and leave in the order
- * of their calls when none is under way. They stay open meanwhile, so they count towards the node's limits.
+ * A *lane* is this node's queue of requests to one shard. A shard's *address* is the name of a group that begins with
+ * it.
+ *
+ * Invariant: all requests of a lane that are in flight are at one group. The others wait, and leave in the order of
+ * their calls when none is in flight. They stay open meanwhile, so they count towards the node's limits.
  */
 import type { NodeId } from '../../../lib/ids.js';
 import { isSame } from '../../../lib/requests/answers.js';
@@ -23,21 +26,29 @@ import {
 } from '../queues/requests.js';
 import { isMoved } from './replies.js';
 
-/** A lane that has waited so long for requests under way asks whether they only lack replies. In milliseconds. */
+/**
+ * After so many milliseconds of waiting for requests in flight, a lane asks whether they are applied and only lack
+ * replies.
+ */
 const patienceMillis = 100;
 /** How long it waits for the answer, in milliseconds. */
 const inquiryMillis = 5000;
 /** The least time between two searches for requests whose time is up, in milliseconds. */
 const sweepMillis = 10;
 
-/** As {@link groupHolding}, but no group that only the table has. If that is outdated, the group may never come. */
+/**
+ * As {@link groupHolding}, but undefined for a group that is in the table of shards and not in the domain. The table
+ * may be stale, and that group may never exist.
+ */
 function presentHolder(host: Host, address: string): string | undefined {
   const group = groupHolding(host, address);
   if (group === undefined || host.incarnation.domain?.groups.has(group)) return group;
   return host.shards.routes.get(address)?.group === undefined ? group : undefined;
 }
 
-/** The lane for the next request to this name. Undefined if that can go straight to the group of the name. */
+/**
+ * The lane for the next request to this address. Undefined if the request can go straight to the group of that name.
+ */
 export function laneFor(host: Host, address: string): Lane | undefined {
   const known = host.shards.lanes.get(address) as Lane | undefined;
   if (known && !known.isEmpty) return known;
@@ -57,14 +68,14 @@ export function sendAnew(host: Host, pending: PendingRequest, event: RequestEven
 }
 
 /** Call it when {@link groupHolding} may have other results, or a shard may be lost. */
-export function reviewLanes({ shards: { lanes } }: Host): void {
-  for (const lane of lanes.values()) lane.review();
+export function reviewLanes({ shards }: Host): void {
+  for (const lane of shards.lanes.values()) lane.review();
 }
 
 /** This node's requests to one shard that may still have to go to another group. */
 class Lane implements ShardLane {
   readonly #requests = new Set<RoutedRequest>();
-  /** The number of those that are under way, and their group. */
+  /** The number of requests in flight, and the group at which they are. */
   #underway = 0;
   #group = '';
   /** The last group that has said *moved*. Its range never grows, but a new group may get its name. */
@@ -102,7 +113,7 @@ class Lane implements ShardLane {
     else this.#send(request);
   }
 
-  /** Lets a request wait that has taken no effect. */
+  /** Puts a request that has had no effect back into the queue. */
   takeBack(request: RoutedRequest): void {
     const { group } = request.event;
     if (request.verdict === 'moved') this.#former = { group, id: this.#idOf(group) };
@@ -120,7 +131,7 @@ class Lane implements ShardLane {
     request.place = 'released';
     if (this.#hasWaiting) return this.review();
     this.#stopAlarm();
-    // a lane of known actors is soon needed again
+    // an empty lane stays if this node has spawned the actors, since it is soon needed again
     if (this.isEmpty && !this.host.shards.routes.has(this.address)) this.host.shards.lanes.delete(this.address);
   }
 
@@ -149,7 +160,10 @@ class Lane implements ShardLane {
     tell(host, { kind: 'request', group, number, payload, replies: 1, until, renewal: undefined });
   }
 
-  /** Another incarnation may be in another domain, which numbers its groups anew. */
+  /**
+   * Identifies a group beyond its name. The id includes the incarnation, since a later one may be in a domain that
+   * numbers its groups anew.
+   */
   #idOf(group: string): string {
     const { id, domain } = this.host.incarnation;
     return `${id} ${domain?.groups.get(group)?.id ?? 'gone'}`;
@@ -243,11 +257,11 @@ class RoutedRequest implements Passage {
     private readonly lane: Lane,
     private readonly pending: PendingRequest,
     public event: RequestEvent,
-    /** True if it had gone straight to its address, before all those for which this is false. */
+    /** True if it was first sent without a lane. It is then older than all requests for which this is false. */
     readonly isOlder: boolean,
   ) {}
 
-  /** As the core reckons it. */
+  /** The request's deadline, which is extended after a stall in the same way as in the core. */
   get deadline(): number {
     const { until, renewal = -Infinity } = this.event;
     return Math.max(until, (this.lane.host.incarnation.core?.asks.delayedAt ?? -Infinity) + renewal);
@@ -262,7 +276,10 @@ class RoutedRequest implements Passage {
     endRequest(this.lane.host.incarnation.requests, this.event.number, { outcome, missing: [], maybeDone: false, why });
   }
 
-  /** For a member that has answered a later request. If this one had moved, the member would have said so first. */
+  /**
+   * Given a member that has answered a later request: true if it has applied this one. Had the shard moved, the member
+   * would have said so first.
+   */
   wasAppliedBy(node: NodeId): boolean {
     const { core, domain } = this.lane.host.incarnation;
     const ask = core?.asks.open.get(this.event.number);
@@ -305,7 +322,10 @@ class RoutedRequest implements Passage {
     return { outcome: 'failed', missing: [], maybeDone: false, why: 'later calls have reached its shard first' };
   }
 
-  /** Members that have resumed from their logs know no verdicts. If the group holds the shard now, it did then. */
+  /**
+   * For a request that was delivered without a verdict, as when the members have restarted from their WALs. It asks the
+   * group: if that holds the shard now, it did then.
+   */
   #recoverVerdict(ended: RequestEnd): void {
     const { requests } = this.lane.host.incarnation;
     const { group, number } = this.event;

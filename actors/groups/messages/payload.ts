@@ -1,9 +1,10 @@
 /**
  * Turns the messages of a group into bytes and back.
  *
- * Two kinds of messages travel in a group: those for the user's function, and internal ones, by which the library talks to the other
- * members. Messages for the function are encoded with the group's table of structures. If the user gave the group a codec, there is no
- * such table, because only that codec knows what the bytes mean.
+ * Two kinds of messages travel in a group: those for the user's function, and internal ones, by which the library talks
+ * to the other members. Messages for the function are encoded with the group's table of *structures*, the lists of keys
+ * that its objects often have. If the user gave the group a codec, there is no such table, because only that codec
+ * knows what the bytes mean.
  */
 import type { Delivery } from '../../../lib/events.js';
 import type { NodeId } from '../../../lib/ids.js';
@@ -32,13 +33,16 @@ export function encodePayload(member: LocalMember, message: unknown, order: Orde
 }
 
 /** Checks the length of an encoded message, and adds its trace context. Throws {@link MessageTooLarge}, {@link NotEncodable}. */
-export function finished({ options: { messageBytesMax } }: Host, bytes: Uint8Array, context?: Uint8Array): Uint8Array {
+export function finished({ options }: Host, bytes: Uint8Array, context?: Uint8Array): Uint8Array {
+  const { messageBytesMax } = options;
   if (bytes.length > messageBytesMax) throw new MessageTooLarge(bytes.length, messageBytesMax);
   if (bytes.length === 0) throw new NotEncodable('message', 'the codec gave no bytes');
   return context === undefined ? bytes : contextIfFits(context, bytes, messageBytesMax);
 }
 
-/** The sender delivers a large message from its payload, and a user's codec may return bytes that the user keeps. */
+/**
+ * Copies a large payload. The sender delivers such a message from these very bytes, and a user's codec may reuse them.
+ */
 function detached(payload: Uint8Array): Uint8Array {
   return payload.length < largeMulticastBytes ? payload : copyOf(payload);
 }

@@ -73,7 +73,7 @@ export class KeyedRef extends OutsideRef implements SendTarget<unknown> {
   }
 }
 
-/** A ref to a keyed actor, with the methods of its layer. */
+/** A ref to a keyed actor, with the methods that code on top of the actors, such as objects, gives it. */
 export function keyedRef(host: Host, group: string, key: string): KeyedRef {
   const route = host.shards.routes.get(group);
   const refClass = route ? route.refClass : host.extensions.find(EarlyRefs)?.refClass;
@@ -85,7 +85,10 @@ class EarlyRefs {
   constructor(readonly refClass: typeof KeyedRef) {}
 }
 
-/** See `FullEnvironment.onEarlyRef`. */
+/**
+ * Lets `answer` supply the properties of keyed refs whose actors this node has not spawned yet: see
+ * `FullEnvironment.onEarlyRef`.
+ */
 export function extendEarlyRefs(
   host: Host,
   answer: (property: string | symbol, actors: string, isSpawned: () => boolean) => unknown,
@@ -110,13 +113,13 @@ export function keyedBehind(ref: object): KeyedRef | undefined {
   return ref instanceof KeyedRef ? ref : undefined;
 }
 
-/** The path of any system, for its class. */
+/** The path of any system. nact does not export the class of paths, so it is taken from here. */
 let pathModel: ActorPath;
 const paths = new WeakMap<object, ActorPath>();
 
 /**
- * Each view of each group has a ref for each member, and hardly anybody asks for its path. It is an own property, as in
- * nact's refs, and uses only public fields, so that it works through a proxy.
+ * Creates a ref's path on first use, since each view has a ref for each member and few are asked for their paths. It is
+ * an own property, as in nact's refs, and uses only public fields, so that it works through a proxy.
  */
 const lazyPath: PropertyDescriptor = {
   enumerable: true,
@@ -189,7 +192,10 @@ export function patchFind(host: Host): void {
   };
 }
 
-/** Callers catch a {@link NotAMember}. Its usual text would mislead, as this node may well be a member. */
+/**
+ * The error for a `query` through such a ref. It is a {@link NotAMember} with another text, as this node may well be a
+ * member.
+ */
 function cannotQuery(ref: GroupsRef): NotAMember {
   const { group, name, type } = ref;
   const why = `query cannot reach ${name}; use dispatch, or ask for replies`;

@@ -198,7 +198,7 @@ export function followDomain(host: Host, config: Config): void {
     departed.add(id);
     rejectQueries(host, id, `${id} is not in the domain any more`, true);
   }
-  // a node that never heard of its admission is removed, and then let in with the same id
+  // an id can return: a node that missed its admission is removed, and then admitted again with the same id
   for (const id of nodes) departed.delete(id);
   for (const oldest of departed) {
     if (departed.size <= departedMax) break;

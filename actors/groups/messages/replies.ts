@@ -51,8 +51,8 @@ export function sendFailure(member: LocalMember, me: string, request: RequestId,
 }
 
 /**
- * Tells a client whether the group holds the shard of its request (rule Z17). *Moved* is never a spare reply, so no
- * later reply of this member overtakes it.
+ * Tells a client whether the group holds the shard of its request (rule Z17). A *spare* reply is one that another
+ * member probably gives too, and may be delayed. *Moved* is never spare, so no later reply of this member overtakes it.
  */
 export function sendVerdict(
   member: LocalMember,

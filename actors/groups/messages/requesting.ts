@@ -81,7 +81,10 @@ export function payloadFor(target: RequestTarget, message: unknown, context?: Ui
   return finished(host, codec.name === codecName ? encoded : guarded(encoded), context);
 }
 
-/** Asks the layer of a keyed actor. It logs the result, since the sender may look at no receipt. */
+/**
+ * The error if the code on top of a keyed actor, such as objects, refuses this message. It is also logged, since the
+ * sender may ignore its receipt.
+ */
 export function refusalOf({ host, group, key, route }: RequestTarget, message: unknown): Error | undefined {
   const refusal = key === undefined ? undefined : route?.checkMessage(message);
   if (refusal) host.notes.note('error', `refused ${group}`, `a message is not sent: ${refusal.message}`, { group });
@@ -89,8 +92,9 @@ export function refusalOf({ host, group, key, route }: RequestTarget, message: u
 }
 
 /**
- * Opens a request and returns its first number. A user's message to a shard goes to the group that holds it. Probes and
- * the batches of a relay go to the group that they name. Throws {@link NotInDomain}, {@link GroupFull}, {@link ShardLost}.
+ * Opens a request and returns its first number. A user's message to a shard goes to the group that holds it. The
+ * library's probes and the batches of `ctx.send` go to the group that they name. Throws {@link NotInDomain},
+ * {@link GroupFull}, {@link ShardLost}.
  */
 export function sendRequest(
   outside: OutsideGroup,
@@ -106,7 +110,7 @@ export function sendRequest(
   const refusal = route?.refusal();
   if (refusal) throw refusal;
   const isOfUser = kindOf(payload) === 0;
-  // a relay has its own window, and must get past the requests that wait for its sends
+  // `ctx.send` has its own flow control, and its batches must get past the users' requests that wait for them
   if (isOfUser) checkRoom(outside, payload.length);
   pending.route = route;
   if (route) route.begun += 1;
@@ -118,7 +122,7 @@ export function sendRequest(
   const event = { kind: 'request', group: holder, number, payload, replies, until, renewal, needsVerdict } as const;
   if (lane) lane.add(pending, event);
   else tell(host, event);
-  // probes and the batches of a relay hold in this incarnation only
+  // probes and the batches of `ctx.send` are not sent again in a later incarnation
   if (!isOfUser) return number;
   pending.codec = outside.codec.name;
   pending.event = event;
@@ -126,7 +130,10 @@ export function sendRequest(
   return number;
 }
 
-/** Tells the contact not to hold a request back, by probes that name it, until the group has it (rule M11). */
+/**
+ * Asks the contact to exempt a request from backpressure, by repeated probes, until the group has it. The function of a
+ * send's target awaits the request, so holding it back could deadlock (rule M11).
+ */
 function urge(outside: OutsideGroup, pending: PendingRequest, pause: number): void {
   const { host, route } = outside;
   const poll = (): void => {
@@ -135,7 +142,7 @@ function urge(outside: OutsideGroup, pending: PendingRequest, pause: number): vo
     const event = passage ? passage.blocker() : pending.event;
     const { core, requests } = host.incarnation;
     const end = () => urge(outside, pending, doubled(pause, urgeMillisMax));
-    // the next group may hold it back too
+    // keeps polling if the shard may move, since the next group may hold the request back too
     if (!event || core?.asks.open.get(event.number)?.expected) return passage && end();
     const { group, number } = event;
     // in a burst, probes would take the room of the program's requests
@@ -156,14 +163,11 @@ export function noteAnswer({ incarnation }: Host, { number, from, payload }: Eff
  * Ends a request when the core reports its end. If it ended only because this incarnation of the node is over, and no member had received
  * it, the request stays open instead. {@link askAnew} then sends it in the next incarnation.
  */
-export function noteEnded(
-  { incarnation, options, life: { phase } }: Host,
-  ended: RequestEnd & { readonly number: number },
-): void {
+export function noteEnded({ incarnation, options, life }: Host, ended: RequestEnd & { readonly number: number }): void {
   const pending = incarnation.requests.open.get(ended.number);
   if (pending?.passage?.outlives(ended)) return;
   const isUntold = ended.outcome === 'failed' && !ended.maybeDone;
-  const isKept = isUntold && phase === 'running' && options.rejoin && pending?.event;
+  const isKept = isUntold && life.phase === 'running' && options.rejoin && pending?.event;
   if (!isKept) endRequest(incarnation.requests, ended.number, ended);
 }
 
@@ -287,7 +291,7 @@ class RequestReceipt extends OwnReceipt implements PendingRequest {
     super({ node: host.incarnation.id, group: route?.group ?? group, guard: guardOf(host) }, 0);
   }
 
-  /** One promise for all looks, so that none rejects after one has resolved. */
+  /** Always the same promise, so that a later access cannot reject after an earlier one has resolved. */
   override get accepted(): Promise<void> {
     return (this.letIn ??= super.accepted);
   }
@@ -321,7 +325,7 @@ class RequestReceipt extends OwnReceipt implements PendingRequest {
     const error =
       route?.failure(maybeDone) ??
       (outcome === 'refused' ? new RequestRefused(group, why) : new MulticastFailed(this.id, maybeDone, why));
-    // a late look at `accepted` shows the failure too
+    // makes `accepted` reject too, if it is first read after this failure
     this.reached = 0;
     this.fail({ errorOf: () => error });
   }

@@ -40,7 +40,7 @@ export function send(
   return (member.host.observers.tracing ? sendTraced : submit)(member, message, order, uniform, isDispatch);
 }
 
-/** A function of its own, because its closure would take memory at each multicast. */
+/** {@link send} in a trace span. Separate, so that a multicast without tracing allocates no closure. */
 function sendTraced(...[member, message, order, uniform, isDispatch]: Parameters<typeof submit>): number {
   return inSpan(member, (span) => {
     const number = submit(member, message, order, uniform, isDispatch, span && { context: span.context });
@@ -100,11 +100,11 @@ export function submit(
 
 /** Sends the other members definitions for the structures that occur often in messages. If the queue is too full now, tries again later. */
 function propose(member: LocalMember, structures: StructureTable): void {
-  const { host, outbox } = member;
-  const { queueLengthMax } = member.props;
+  const { host, outbox, props } = member;
   for (const keys of takeWanted(structures)) {
     const isBusy =
-      2 * (outbox.last - outbox.accepted) > queueLengthMax || 2 * queuedBytes(outbox) > host.options.queueBytesMax;
+      2 * (outbox.last - outbox.accepted) > props.queueLengthMax ||
+      2 * queuedBytes(outbox) > host.options.queueBytesMax;
     if (!isJoined(member) || isBusy) continue;
     sendInternal(member, kindStructure, definition(structures, keys), true);
   }
@@ -136,8 +136,8 @@ export function roomOf(member: LocalMember): number {
 
 /**
  * Multicasts a payload of the library in total order, uniform, and returns its number. It may go in a batch, and no
- * later membership sends it. The caller minds the bytes in the queue, and the member's own limit. Throws {@link GroupFull}
- * at the node's limit, and {@link MessageTooLarge}.
+ * later membership sends it. The caller has to check the queue's bytes and the member's own limit. Throws
+ * {@link GroupFull} at the node's limit, and {@link MessageTooLarge}.
  */
 export function sendInMembership(member: LocalMember, payload: Uint8Array, request?: RequestHead): number {
   const { host, outbox, group } = member;
@@ -178,7 +178,8 @@ export function checkReady(member: LocalMember, order: Order, isDispatch = false
 }
 
 /** Throws {@link GroupWedged} if the group is wedged and could not deliver the message, unless the message may wait. */
-function refuseWedged({ host, group, props: { whileWedged } }: LocalMember, isDispatch: boolean): void {
+function refuseWedged({ host, group, props }: LocalMember, isDispatch: boolean): void {
+  const { whileWedged } = props;
   const { core } = host.incarnation;
   // ask the core: the member's own status lags behind until its actor has handled the change
   if (core?.quorate !== false || whileWedged === 'queue') return;

@@ -24,8 +24,8 @@ export function excuse(member: LocalMember, { request }: Delivery, why: string):
 }
 
 /** Tells the asker that this member's function has returned and will probably not reply. */
-export function noteUnreplied({ host, group, replica: { me } }: LocalMember, { request }: Delivery): void {
-  if (!request?.wantsReply || me?.id !== host.incarnation.id) return;
+export function noteUnreplied({ host, group, replica }: LocalMember, { request }: Delivery): void {
+  if (!request?.wantsReply || replica.me?.id !== host.incarnation.id) return;
   const { client, number } = request;
   tell(host, { kind: 'silent', group, request: { client, number }, why: seemsMute });
 }

@@ -46,7 +46,7 @@ export function perform(host: Host, effects: readonly Effect[]): void {
   const { rekeying } = host.incarnation;
   const carrier = rekeying ?? transport;
   let config: Config | undefined;
-  /** A log level that is switched off. Thousands of groups may log a view each, and winston is slow to say so. */
+  /** Caches a log level that is disabled. Thousands of groups may log a view each, and asking winston is slow. */
   let unwritten: string | undefined;
   for (const effect of effects) {
     switch (effect.kind) {
@@ -183,12 +183,18 @@ function refuse(host: Host, group: string, why: string): void {
   finish(member, error);
 }
 
-/** The core would advise to force such a shard on without its log. Its placement logs the true cause (rule U8). */
-function isClosed({ shards: { routes } }: Host, group: unknown): boolean {
-  return typeof group === 'string' && isOfClosedShard(routes.get(group)?.failure(false));
+/**
+ * True for a shard that waits for a compatible program. The core's warning would wrongly advise to force it on without
+ * its log, and the sharding layer logs the true cause (rule U8).
+ */
+function isClosed({ shards }: Host, group: unknown): boolean {
+  return typeof group === 'string' && isOfClosedShard(shards.routes.get(group)?.failure(false));
 }
 
-/** Tells the core whether a process of this machine stalls, and which of the silent nodes do not (D15). */
+/**
+ * Tells the core whether a process of this machine stalls, and which of the silent nodes still read their sockets
+ * (D15).
+ */
 function look(host: Host, transport: Transport): void {
   const { core } = host.incarnation;
   const found = transport.look?.() ?? 'silence';

@@ -16,12 +16,8 @@ import { NotAMember } from '../errors/errors.js';
 const applyMillis = 1000;
 
 /** The time at which a leaving node stops waiting for the others to agree on its removal. */
-export function consentDeadline({
-  life: {
-    departure: { deadline: leaveBy },
-  },
-}: Host): number {
-  return leaveBy - applyMillis;
+export function consentDeadline({ life }: Host): number {
+  return life.departure.deadline - applyMillis;
 }
 
 /**
@@ -45,7 +41,7 @@ export async function conclude(host: Host, status: 'left' | 'excluded', error?: 
     Math.max(0, Math.min(host.life.departure.deadline - runtime.now(), leaveMillisMax)),
     late.resolve,
   );
-  await Promise.race([Promise.all(members.map(({ life: { left } }) => left.promise)), late.promise]);
+  await Promise.race([Promise.all(members.map(({ life }) => life.left.promise)), late.promise]);
   runtime.cancel(timer);
   for (const member of members) if (!isGone(member)) cutOff(member, status, why);
   endHost(host, error);

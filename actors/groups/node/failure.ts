@@ -23,16 +23,16 @@ export async function reportEnd(host: Host, error: Error): Promise<void> {
   if (!failure || onFailure || !isReadyPending) ready.promise.catch(() => undefined);
   ready.reject(failure ?? error);
   if (!failure || (isReadyPending && !onFailure)) return;
-  // an exception, since listeners for unhandled rejections often only log
+  // an uncaught exception and not a rejection, since handlers of unhandled rejections often only log
   queueMicrotask(() => {
     if (!onFailure) throw failure;
     onFailure(failure);
   });
 }
 
-async function untilClosed({ runtime, life: { left } }: Host): Promise<void> {
+async function untilClosed({ runtime, life }: Host): Promise<void> {
   let timer: Timer | undefined;
   const late = new Promise<void>((resolve) => (timer = runtime.after(closingMillisMax, resolve)));
-  await Promise.race([left.promise, late]);
+  await Promise.race([life.left.promise, late]);
   runtime.cancel(timer);
 }

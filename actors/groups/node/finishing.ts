@@ -1,6 +1,7 @@
 /**
  * The grace period of `leaveDomain`: the node works as usual while the toolkit's leaders, lock holders and jobs end,
- * and while targets confirm what its groups have sent. Beyond it, the node stays only to hand over a last copy.
+ * and while the targets of `ctx.send` confirm what its groups have sent. After that period the node stays only to hand
+ * over a state or sends that no other node has.
  */
 import { sleep } from '../host/runtime/sleep.js';
 import { summaryOf } from '../../storage/codec/thrown.js';
@@ -19,7 +20,10 @@ export const graceMillis = 5000;
 /** The time between two polls of the hand-overs, in milliseconds. */
 const pollMillis = 100;
 
-/** Work may begin other work as it ends, such as a job that takes a lock. So all are asked again, but not for ever. */
+/**
+ * Work may begin other work as it ends, such as a job that takes a lock. So the `onLeave` hooks run again, up to this
+ * many times.
+ */
 const roundsMax = 3;
 /** A send may cause another in a group of the same node. A leave follows such a chain for so many steps. */
 const sendRoundsMax = 8;
@@ -57,12 +61,12 @@ export async function finishAndLeave(host: Host, grace: number, timeout: number)
     break;
   }
   runtime.cancel(timer);
-  // the members have taken more messages meanwhile, so their sends come last
+  // the members have applied more messages meanwhile, so their sends are drained last
   for (let round = 0; round <= sendRoundsMax; round++) {
     if (round > 0 && unconfirmedOf(host, handOvers).length === 0) break;
     const busy = [...handOvers.sending.keys()];
     const sources = busy.filter(({ replica }) => isSource(replica.systemState));
-    // any group may yet send, but hand-overs and targets may need the others until now
+    // groups that have sent stop admitting requests first, since hand-overs and sends may still need the other groups
     for (const member of round > 0 && sources.length === 0 ? busy : sources) closeAdmission(member);
     for (let awaited; (awaited = handOvers.awaited());) {
       handOvers.tell(awaited);
@@ -73,7 +77,9 @@ export async function finishAndLeave(host: Host, grace: number, timeout: number)
   beginLeaveDomain(host, Math.min(runtime.now() - since, graceMillis));
 }
 
-/** Gives joiners that come during the leave their time too, and makes the report at its end. */
+/**
+ * Extends the deadline for state transfers that begin during the leave, and reports at its end which states were lost.
+ */
 function watchLeave(host: Host, handOvers: HandOvers): void {
   const { runtime } = host;
   const { core } = host.incarnation;

@@ -66,7 +66,7 @@ export function inheritVotes(host: Host): void {
         told.add(message);
       }
       const isDamaged = damaged.length > 0;
-      // at once, because the next votes that the core writes replace these
+      // bypasses the inbox, because the next votes that the core writes replace these
       step(core, { kind: 'inherited', taken: [...own, ...taken], others, isDamaged }, runtime.now());
     } catch (error) {
       return stopForDisk(host, error as Error);
@@ -77,7 +77,10 @@ export function inheritVotes(host: Host): void {
   poll(disk.votes ? [disk.votes] : []);
 }
 
-/** The node's directory as it tells the others of it; null if it has none. One that does not exist has the id ''. */
+/**
+ * The id and path by which the node announces its directory; null if it has none. A directory that does not exist has
+ * the id ''.
+ */
 export function dataDirectoryOf({ options, runtime }: Host): DataDirectory | null {
   const directory = options.statedDirectory;
   if (directory === undefined) return null;
@@ -106,7 +109,7 @@ export function claimDirectory(host: Host): boolean {
     disk.directoryClaim ??= files.lock(join(dirname(home), directoryLock));
     if (disk.directoryClaim && isClear()) return true;
   } catch (error) {
-    // the core is in the middle of a step
+    // deferred, since the core is in the middle of a step
     queueMicrotask(() => stopForDisk(host, failure(dirname(home), error)));
   }
   releaseDirectory(disk);
@@ -120,7 +123,7 @@ function releaseDirectory(disk: Disk): void {
 
 /**
  * Removes the votes of a node that is refused before it has asked to join, unless they hold anything of another
- * incarnation. Nobody can need them, and its folder then goes too.
+ * incarnation. No other node depends on them, and the empty folder can then be removed.
  */
 export function dropBlankVotes({ disk, incarnation }: Host): void {
   const m = incarnation.core?.membership;

@@ -1,4 +1,7 @@
-/** What a node that leaves has and no other process does: it waits while that moves, and reports the rest (rule T9). */
+/**
+ * Protects the *last copies* at a node that leaves: the states and sends that no other process has. The node waits
+ * while their hand-over makes progress, and reports those that it could not hand over (rule T9).
+ */
 import { joinersOf } from '../../../lib/group/transfer.js';
 import { hasState, isLeaving, isSettled } from '../../../lib/member-phase.js';
 import { isVolatile } from '../../../lib/membership/roster.js';
@@ -11,20 +14,26 @@ import { hasStayer } from '../member/composing/draining.js';
 import type { Leftover } from '../types/domain.js';
 import { isEmpty } from '../host/member-parts/behavior.js';
 
-/** A transfer counts as moving for so long after its last step, in milliseconds. */
+/** A state transfer counts as active for so long after its last progress, in milliseconds. */
 const movingMillis = 2000;
-/** The hand-overs may stand still for so long: less than the 30 s after which Kubernetes kills. */
+/**
+ * The node gives up after so many milliseconds without progress. Kubernetes kills a process 30 s after asking it to
+ * stop.
+ */
 const patienceMillis = 20_000;
 /** A call counts as hung after so many milliseconds: a node with such a call still leaves before Docker kills it. */
 const hungMillis = 5000;
-/** The log waits so long for another replica to say that it stays, in milliseconds. */
+/** The warning waits so long for another replica to answer that it stays, in milliseconds. */
 const answerMillis = 500;
 
-/** The groups for which a node that leaves has to stay. It names none for a joiner that another replica could serve. */
+/**
+ * The groups for which a node that leaves has to stay. Both lists may be empty while it serves a joiner that another
+ * replica could serve too.
+ */
 interface Awaited {
-  /** Their last copies are on the way to other nodes. */
+  /** The groups whose last copies are being transferred to other nodes. */
   readonly copies: readonly string[];
-  /** They still work on calls and sends. */
+  /** The members that still have open calls or unconfirmed sends. */
   readonly senders: readonly LocalMember[];
 }
 
@@ -34,10 +43,10 @@ export class HandOvers {
   #steppedAt: number;
   #giving: readonly LocalMember[] = [];
   readonly #told = new Set<string>();
-  /** The members whose last sends the node waits for, each with the time of its last step. */
+  /** The members whose last sends the node waits for, each with the time of its last progress. */
   readonly sending = new Map<LocalMember, number>();
 
-  /** Until `graceEnd` a hand-over need not move. At `end` all waiting ends. */
+  /** Until `graceEnd` the node waits even without progress. At `end` it stops waiting in any case. */
   constructor(
     private readonly host: Host,
     private readonly graceEnd: number,
@@ -46,7 +55,7 @@ export class HandOvers {
     this.#steppedAt = host.runtime.now();
   }
 
-  /** Undefined if the node need not stay. */
+  /** What the node has to wait for; undefined if it may leave. */
   awaited(): Awaited | undefined {
     const { host } = this;
     const { core } = host.incarnation;
@@ -57,7 +66,7 @@ export class HandOvers {
     if (now >= Math.max(this.#steppedAt + patienceMillis, this.graceEnd)) return undefined;
     const isRunning = host.life.phase === 'running';
     this.#giving = members.filter((member) => {
-      // its node was excluded meanwhile, and comes back with its copy
+      // the node may have been excluded meanwhile, and then rejoins with its state
       if (isRunning && !isSettled(member)) return this.#giving.includes(member);
       const group = groupOf(core, member);
       if (!group || joinersOf(group).size === 0 || !holdsData(member)) return false;
@@ -66,7 +75,7 @@ export class HandOvers {
     });
     const senders = [...this.sending].filter(([member, steppedAt]) => {
       const hasSent = isSource(member.replica.systemState);
-      // a group that has never sent may yet do so, but only while its function returns
+      // a group that has never sent may yet do so, so the node waits for it unless its function hangs
       if (!isRunning || isLeaving(member) || (!hasSent && now >= steppedAt + hungMillis)) return false;
       return isAlone(member) || (now < this.graceEnd && hasSent) || !hasStayer(member);
     });
@@ -82,7 +91,7 @@ export class HandOvers {
 
   /**
    * Logs once for each reason why the node stays beyond its grace, since the process may be killed before it can say
-   * more. It warns only if no other node and no disk has what a kill would end.
+   * more. The line is a warning only if a kill would lose data that no other node and no disk has.
    */
   tell({ copies, senders }: Awaited): void {
     const { log, runtime } = this.host;
@@ -140,7 +149,10 @@ export function holdsData(member: LocalMember): boolean {
   );
 }
 
-/** What has gone with a node. `members` are all that it has had since it began to leave, and it gave up on `sending`. */
+/**
+ * The groups whose last copy a node has not handed over. `members` are all that it has had since it began to leave, and
+ * `sending` those whose sends it could not drain.
+ */
 export function leftoversOf(
   core: Node,
   members: readonly LocalMember[],
@@ -171,7 +183,7 @@ const explanations: Record<Leftover['why'], string> = {
   'cut-off': 'unless another process still has it, which this node cannot tell, as it is cut off',
 };
 
-/** Names in the log what is lost. A state on disk is not. */
+/** Logs the states that are lost. Those on disk are not lost, and get no line. */
 export function logLeftovers({ log }: Host, leftovers: readonly Leftover[]): void {
   for (const [why, explanation] of Object.entries(explanations)) {
     const names = leftovers

@@ -17,7 +17,10 @@ import { endForcing } from './forcing.js';
  */
 export const leaveMillisMax = 8000;
 
-/** How long the last bytes may take beyond that limit, in milliseconds. A frozen peer never takes them. */
+/**
+ * How long the transport may take beyond that limit to send its last bytes, in milliseconds. A stalled peer never reads
+ * them.
+ */
 const lastBytesMillis = 1000;
 
 /**

@@ -1,4 +1,7 @@
-/** Carries the notices of exclusion (D24) between a node's core and the letterboxes of its machine. */
+/**
+ * Before nodes exclude a stalled process of their machine, they leave a notice in its letterbox, a socket that the
+ * kernel buffers (D24). This file carries the notices between the core and host/runtime/letterbox.ts.
+ */
 import type { Effect } from '../../../lib/events.js';
 import { step } from '../../../lib/node/node.js';
 import { messageOf } from '../../../transport/errors.js';
@@ -8,7 +11,7 @@ import { type Host, tell } from '../host/host.js';
 export async function openLetterbox(host: Host): Promise<void> {
   const letterbox = await host.runtime.openLetterbox((bytes) => {
     const { core } = host.incarnation;
-    // at once, because the events in the inbox are dropped when an incarnation ends
+    // bypasses the inbox, whose events are dropped when an incarnation ends
     if (core) step(core, { kind: 'letter', bytes }, host.runtime.now());
     host.loop.wake();
   });

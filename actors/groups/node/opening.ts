@@ -117,8 +117,8 @@ async function move(host: Host, why: string): Promise<void> {
       ...own,
       datagram(bytes, from) {
         const { core, domain, forced } = host.incarnation;
-        // the old transport may have brought the exclusion first, and an incarnation that is in no domain has nothing
-        // to keep
+        // moves at once if this incarnation is in no domain, as when the old transport has brought the exclusion first:
+        // it has nothing to lose
         takeIf(core !== undefined && ((domain === undefined && !forced) || isLater(core, bytes)));
         own.datagram(bytes, from);
       },

@@ -28,7 +28,7 @@ let hasSwept = false;
 /** Keeps a pid file for as long as the node runs. */
 export function keepPidFile(host: Host): void {
   const { runtime } = host;
-  // no command reaches these nodes
+  // the command line cannot reach simulated nodes, or those on the memory transport
   if (runtime.isVirtual || host.network.transport?.description.startsWith('memory ')) return;
   const uid = process.getuid?.();
   const folder = path.join(tmpdir(), `${folderStart}${uid ?? 'user'}`);

@@ -48,13 +48,13 @@ export function restart(host: Host, why: string, forced?: Forced, isDisplaced = 
   old.rekeying?.close();
   const unsent = new Map<LocalMember, Undelivered>();
   for (const member of [...host.members.values()]) {
-    // the core may have called a leave off that the actor still takes for open
+    // the core may have cancelled a leave, and the actor has not learned that yet
     if (core?.copies.has(member.group)) advance(member, { kind: 'stay' });
     takeLastWords(member, ['progress']);
     if (!isLeaving(member)) unsent.set(member, { forced: forced !== undefined, isDisplaced, ...undelivered(member) });
     takeLastWords(member);
   }
-  // after a bug no status has closed them, and a member may wait long for its next one
+  // after a bug no change of status has closed the WALs, and a member's next one may come late
   for (const wal of host.disk?.wals.values() ?? []) void wal.close();
   endRemote(host, `this node starts anew: ${why}`);
   // the new incarnation counts its messages anew, so events of the old incarnation must not reach the new core
@@ -86,7 +86,10 @@ export function restart(host: Host, why: string, forced?: Forced, isDisplaced = 
   host.loop.wake();
 }
 
-/** For a member that a subscriber spawned while the former incarnation was ending: it has left nothing behind. */
+/**
+ * For a member that a subscriber spawned while the former incarnation was ending: it has no messages from that
+ * incarnation.
+ */
 const nothingUnsent: Undelivered = { forced: false, isDisplaced: false, unsent: [], uncertain: [], dispatched: [] };
 
 /**
@@ -101,12 +104,12 @@ function beginAgain(member: LocalMember, node: NodeId, unsent = nothingUnsent): 
   merging?.outboxes.push(former);
   enqueueRestarted(member, unsent);
   const hasRows = host.shards.routes.get(group)?.rows !== undefined;
-  // in another lineage the join has to decide first what becomes of the log
+  // if the domain was bootstrapped anew, the join first has to decide whether the WAL is still valid
   const waits = hasRows && !unsent.forced && !unsent.isDisplaced;
   advance(member, { kind: 'reincarnate', hasToMerge: merging !== undefined, waits });
 }
 
-/** What a member's outbox still holds at the end of an incarnation. The log says what becomes of it. */
+/** The messages that a member's outbox still holds at the end of an incarnation. Also logs what becomes of them. */
 function undelivered(member: LocalMember): Omit<Undelivered, 'forced' | 'isDisplaced'> {
   const { accepted, kept, last, stable, waiting } = member.outbox;
   noteUndelivered(member, waiting.countBetween(accepted + 1, last), accepted - stable);

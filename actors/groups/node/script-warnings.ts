@@ -1,10 +1,13 @@
-/** What a script says if it has no server, or if its servers depend on it. */
+/**
+ * Warnings for a *script*, a client with `script: true`: that it finds no server, or that the servers' quorum depends
+ * on it.
+ */
 import type { NodeId } from '../../../lib/ids.js';
 import type { Config } from '../../../lib/membership/configuration.js';
 import { confirmsDeaths, isQuorum, votersOf } from '../../../lib/membership/quorum.js';
 import type { Host } from '../host/host.js';
 
-/** A script looks this often, in milliseconds. It warns of what it has found twice in a row. */
+/** The interval of the check, in milliseconds. A script warns of what it has found twice in a row. */
 const lookMillis = 2500;
 
 /** Logs each trouble of a script once, and again if it returns. */

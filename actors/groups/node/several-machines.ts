@@ -4,10 +4,12 @@ import type { Host } from '../host/host.js';
 import { InvalidOption } from '../errors/errors.js';
 
 /**
- * The error for a node that may meet other machines, and lacks `voters` or a `directory`; undefined if the node may start.
+ * The error for a node that may meet other machines, and lacks `voters` or a `directory`; undefined if the node may
+ * start.
  *
- * Without `voters`, each side of a broken network begins a domain of its own. Without a `directory`, a restarted voter has
- * forgotten its vote. A script neither begins a domain nor votes, and the test kit's machines are simulated.
+ * Without `voters`, each side of a broken network bootstraps a domain of its own. Without a `directory`, a restarted
+ * voter has forgotten its vote. A script neither bootstraps a domain nor votes, and the test kit's machines are
+ * simulated.
  */
 export function lackForSeveralMachines({ options, runtime }: Host, transport: Transport): InvalidOption | undefined {
   if (options.disposable || options.isScript || runtime.isVirtual) return undefined;

@@ -78,7 +78,7 @@ export function startCore(host: Host, former?: FormerNode): void {
       isLocal: transport.isLocal,
       hasFolder: options.directory !== undefined && !options.isScript,
       isReturning: former !== undefined,
-      // no group resumes from what a script remembers
+      // a script holds no replicas, so no group may resume from a state that it has kept
       former: former && options.isScript ? { ...former, copies: new Map() } : former,
       publicKey: rekeying?.keyPair.publicKey ?? '',
       authorize: authorizeFor(host),

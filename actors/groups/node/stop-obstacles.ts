@@ -18,7 +18,7 @@ import { holdsData } from './last-copies.js';
 interface Others {
   /** Those that are not known to leave. */
   readonly rest: Config['nodes'];
-  /** Those of them that nobody misses. Only they count as votes and copies. */
+  /** Those of them that no node suspects. Only they count as votes and replicas. */
   readonly staying: ReadonlySet<string>;
 }
 
@@ -36,14 +36,14 @@ export function stopObstaclesOf(host: Host, members: readonly LocalMember[]): st
   ];
 }
 
-/** True if this node has lost touch with another, or hears that a third one has. */
+/** True if this node suspects another, knows that it is gone, or hears that an unsuspected node suspects it. */
 function isMissed({ membership }: Node, id: NodeId): boolean {
   const { suspects, suspicion } = membership;
   if (suspects.has(id) || isSurelyGone(membership, id)) return true;
   return [...suspicion.reports].some(([reporter, report]) => !suspects.has(reporter) && report.has(id));
 }
 
-/** A node that leaves in good order takes its vote out of the count, unless the number of voters is stated. */
+/** Why the others would have no quorum. A graceful leave shrinks the quorum, unless the number of voters is stated. */
 function quorumObstacle(config: Config, self: string, { rest, staying }: Others): string[] {
   if (config.nodes.length === 1) return ['this is the only node of its domain: start another first'];
   const stays = ({ id }: { readonly id: NodeId }): boolean => staying.has(id);
@@ -59,7 +59,10 @@ function quorumObstacle(config: Config, self: string, { rest, staying }: Others)
   return areTooLight(config, rest.filter(stays)) ? [`no other node has a weight: ${remedy}`] : [];
 }
 
-/** A state on disk counts too: it would not be lost, but nobody could use it until this node is back. */
+/**
+ * Why the others would lack a member's state. A state on disk counts too: it would be unavailable until this node is
+ * back.
+ */
 function copyObstacle(core: Node, member: LocalMember, staying: ReadonlySet<string>): string[] {
   const { groups, domain } = coreOf(core, member.group);
   const group = groups.get(member.group);
@@ -78,7 +81,10 @@ function copyObstacle(core: Node, member: LocalMember, staying: ReadonlySet<stri
   return [`this node has the last copy of '${member.group}': ${remedy}`];
 }
 
-/** The members that may lack the state. Only its donor hears that a joiner has it; for the others, that donor counts. */
+/**
+ * The members that may lack the state. Only the donor learns that a transfer is complete, so the joiners of other
+ * donors always count as lacking it.
+ */
 function unprovenIn(group: Group, self: NodeId): ReadonlySet<NodeId | undefined> {
   const nodeAt = (rank: number): NodeId | undefined => group.current?.view.members[rank]?.node;
   const ofOthers = (group.lastInstall?.transfers ?? []).filter(({ donor }) => nodeAt(donor) !== self);

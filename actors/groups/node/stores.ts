@@ -1,4 +1,7 @@
-/** Connects the stores of the node's folder to its tablets and members, and ends the members of a store that fails. */
+/**
+ * Connects the *stores* (the databases in the node's folder) to the node's members, and ends the members of a store
+ * that fails. A *tablet* has the rows of one shard, and keeps them in a *volume* of a store.
+ */
 import { join } from 'node:path';
 import { isCurrent, isDiscarding, isGone } from '../../../lib/member-phase.js';
 import { nodeFolders } from '../../storage/disk/directory.js';
@@ -20,11 +23,12 @@ import type { Tablet } from '../../storage/store/tablet-types.js';
 import { engineOf, openStore, whyNoEngine } from '../../storage/store/volumes/store.js';
 import { DiskFailed } from '../../storage/disk/disk-failed.js';
 
-/** After its store has closed, an actor that still waits for so many milliseconds waits for a read that has failed. */
+/** An actor that still waits so many milliseconds after its store has closed is stuck on a read that has failed. */
 const strandedMillis = 100;
 
 /** Rejects with `DiskFailed` if the directory has a store, and the engine cannot load (rule CP9). Changes nothing. */
-export async function refuseWithoutEngine({ runtime: { files } }: Host, directory: string): Promise<void> {
+export async function refuseWithoutEngine({ runtime }: Host, directory: string): Promise<void> {
+  const { files } = runtime;
   // opening the folder reports what is wrong with the directory
   const folders = ifPossible(() => nodeFolders(files, files.resolve(directory))) ?? [];
   const [store] = folders.flatMap(({ path, names }) =>
@@ -60,7 +64,7 @@ export function storesFor(host: Host, folder: Folder, watch: DiskWatch): Stores 
   folder.onRemoval = (group) => stores.sweepSoon(familyOf(group));
   tablets.volumeOf = (name) => stores.volumeOf(name);
   tablets.onFailure = (tablet, error) => readFailed(host, stores, tablet, error);
-  // it is called in the middle of a write
+  // deferred, since the callback runs in the middle of a write
   tablets.onPressure = () => void Promise.resolve().then(() => weighChanges(host));
   return stores;
 }
@@ -70,7 +74,10 @@ function needsStore(member: LocalMember, id: string): boolean {
   return [...volumesOf(member), ...logged].some(({ store }) => store === id);
 }
 
-/** A state that is given up may have lost its volumes, which says nothing against their store. */
+/**
+ * Fails the store of a tablet that cannot be read, unless the state is being discarded: its volumes may then be deleted
+ * already.
+ */
 function readFailed({ members }: Host, stores: Stores, { data }: Tablet, error: Error): void {
   const owner = [...members.values()].find((each) => hasTablets(each) && tabletsIn(each.replica.state).includes(data));
   if (!owner || !data.base) return;
@@ -78,7 +85,10 @@ function readFailed({ members }: Host, stores: Stores, { data }: Tablet, error: 
   else freeActor(owner);
 }
 
-/** It cannot wait for its turn in the mailbox, since the actor may wait for a read. */
+/**
+ * Discards the state of a member whose store has failed. It bypasses the mailbox, since the actor may be stuck on a
+ * read.
+ */
 function giveUpState(member: LocalMember, error: Error): void {
   const wal = member.host.disk?.wals.get(member.group);
   if (isGone(member) || isDiscarding(member)) return;
@@ -87,7 +97,10 @@ function giveUpState(member: LocalMember, error: Error): void {
   giveUpLog(member, error);
 }
 
-/** A load whose read has failed never settles. The actor must still reach the end of its membership. */
+/**
+ * Abandons a batch that is stuck on a failed read, whose promise never settles, so that the actor can end its
+ * membership.
+ */
 function freeActor(member: LocalMember): void {
   const { host } = member;
   const { awaited } = member.batch;

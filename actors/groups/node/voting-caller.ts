@@ -1,7 +1,7 @@
 /**
- * Q11: a script with the servers' options becomes a voter. It may take the seat of a server that is down, and a quorum
- * or a restart may depend on it. Nothing tells it from a web process that is meant to vote. So it keeps its vote, and is
- * told the remedy.
+ * Warns of a process that only calls, but votes. A script that uses the servers' options becomes a voter: it may take
+ * the vote of a server that is down, and a quorum or a restart may then depend on it. The library cannot tell it from a
+ * web process that is meant to vote. So it keeps its vote, and the log names the remedy (Q11).
  */
 import type { Config } from '../../../lib/membership/configuration.js';
 import { confirmsDeaths, isVoter, votersOf } from '../../../lib/membership/quorum.js';
@@ -22,7 +22,10 @@ export function watchForVotingCaller(host: Host, config: Config): void {
   warn();
 }
 
-/** The harm of this node's vote, and the remedy. None if the vote is wanted, or if the node's end will be confirmed. */
+/**
+ * The harm of this node's vote, and the remedy. None if the vote is wanted, or if the operating system will confirm the
+ * node's death.
+ */
 function adviceFor(options: Host['options'], config: Config): string | undefined {
   if (options.isScript || confirmsDeaths(config) || (options.statesWeight && isVoter(options))) return undefined;
   const remedy = 'script: true. If it is meant to vote, give it weights: 1';

@@ -22,7 +22,9 @@ export type Item =
 export interface Undelivered extends Pick<Earlier<unknown, unknown>, 'unsent' | 'uncertain'> {
   /** True if an operator ended that incarnation with `forceOn`: then its state is the one to continue with. */
   readonly forced: boolean;
-  /** True if that incarnation had confirmed writes of a history that has lost against another. */
+  /**
+   * True if that incarnation had confirmed writes that are discarded, because the domain goes on with another history.
+   */
   readonly isDisplaced: boolean;
   /** Those of `unsent` without a receipt: nothing else reports their failure. */
   readonly dispatched: readonly unknown[];

@@ -32,8 +32,8 @@ export function notDurable(group: string): InvalidOption {
 }
 
 /**
- * Why one multicast has failed. Its error is made when somebody looks: an exclusion may fail a hundred thousand
- * multicasts at once, and their stack traces would stall the node for longer than the failure detector's timeout.
+ * Why one multicast has failed. Its error is created lazily: an exclusion may fail a hundred thousand multicasts at
+ * once, and their stack traces would stall the node for longer than the failure detector's timeout.
  */
 export class Failure {
   private error: MulticastFailed | undefined = undefined;
@@ -51,7 +51,7 @@ export class Failure {
 
 /** The stages of a multicast. It may be stable before it is delivered here. */
 const Stage = { accepted: 0, delivered: 1, stable: 2, durable: 3 } as const;
-/** By stage: what a group's own function would await in vain. */
+/** By stage: its name in the `WouldDeadlock` error of a group's function that awaits it. */
 const awaited = [undefined, 'the delivery', 'the stability', 'the disk'];
 
 /** A receipt. Creates its promises only on request; most are never needed. */

@@ -20,19 +20,22 @@ export type RequestEnd = Omit<Extract<Effect, { kind: 'answered' }>, 'kind' | 'n
 /** A request as the core gets it. */
 export type RequestEvent = Extract<NodeEvent, { kind: 'request' }>;
 
-/** The way of a request to a shard that another group than its address may hold: see messages/lanes.ts. */
+/**
+ * The routing of a request to a shard that may move to another group. Each attempt at one group is a *hop*: see
+ * messages/lanes.ts.
+ */
 export interface Passage {
-  /** Its last hop. While it waits, this names the shard's address. */
+  /** The request's last hop. While the request waits, this names the shard's address. */
   readonly event: RequestEvent;
-  /** What a group has to let in so that it gets on: itself, or the request behind which it waits. */
+  /** The request that a group must admit so that this one makes progress: itself, or the one behind which it waits. */
   blocker(): RequestEvent | undefined;
   /** True for a reply that is not for the caller. */
   intercepts(reply: Uint8Array): boolean;
-  /** True if it stays open although the core has ended this hop. */
+  /** True if the request stays open although the core has ended this hop. */
   outlives(ended: RequestEnd): boolean;
-  /** A new incarnation has opened it. False if it has left its lane. */
+  /** Continues the request in a new incarnation of the node. False if it needs no more routing. */
   renew(event: RequestEvent): boolean;
-  /** Returns its end as the caller sees it. */
+  /** Ends the routing, and returns the request's outcome as the caller sees it. */
   close(ended: RequestEnd): RequestEnd;
 }
 
@@ -53,7 +56,9 @@ export interface PendingRequest {
   phase?: 'waiting' | 'underway' | 'over';
   /** Called when it gets under way. */
   settleAccepted?(): void;
-  /** Called with each reply. A request that has this takes no room from others, since a reply may never come. */
+  /**
+   * Called with each reply. A request that has this does not count against the window, since a reply may never come.
+   */
   answer?(from: NodeId, payload: Uint8Array): void;
   end(ended: RequestEnd): void;
 }
@@ -67,7 +72,7 @@ export interface Requests {
   readonly open: Map<number, PendingRequest>;
   /** Bytes of the open requests. */
   bytes: number;
-  /** Those of the node's relays, by the group that gets them. */
+  /** The bytes of the open batches of `ctx.send`, by target group. */
   readonly relayedBytes: Map<string, number>;
   /** Number of requests under way, and the requests that wait. */
   underway: number;

@@ -1,4 +1,7 @@
-/** The hashes of what a function has replied, sent and set, by position: see member/comparing/. */
+/**
+ * Hashes of a function's replies, sends and timers, by position. Replicas compare them to detect divergence: see
+ * member/comparing/.
+ */
 
 /** The results of the positions after `from`, up to `to`. */
 export interface ResultRange {
@@ -43,7 +46,10 @@ export interface Mismatch {
   readonly what: string;
 }
 
-/** The first difference at a position that both cover. A reply that only one has is none: not every replica replies. */
+/**
+ * The first difference at a position that both cover. A reply that only one has does not count, since not every replica
+ * replies.
+ */
 export function firstMismatch(one: ResultRange, other: ResultRange): Mismatch | undefined {
   const [from, to] = [Math.max(one.from, other.from), Math.min(one.to, other.to)];
   for (let i = 0, k = 0; i < one.cells.length || k < other.cells.length;) {

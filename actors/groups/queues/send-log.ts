@@ -1,6 +1,6 @@
 /**
- * The sends of one source to one target that the target has not confirmed, as entries of codec/send-batch.ts in one
- * array of bytes.
+ * A retransmission buffer for `ctx.send`: the sends of one source group that one target has not confirmed. They are
+ * entries of storage/codec/send-batch.ts in one array of bytes.
  *
  * Invariant: bytes are never overwritten. So a snapshot or a batch may hold a part of them while the log goes on.
  */
@@ -44,7 +44,10 @@ export class SendLog {
   weight = 0;
   /** Set once the epoch has ended: its last view in this state, and the epoch that follows. */
   end: { readonly view: number; readonly successor: string } | undefined;
-  /** True if the hold of a restored copy has released it. A target that is still held does not take it. */
+  /**
+   * True if the sends come from a restored backup. A target refuses them until an operator has released its own work
+   * from that backup.
+   */
   isOfBackup = false;
   #bytes = new Uint8Array(0);
   /** Ends with the tag of the last send. */
@@ -122,8 +125,9 @@ export class SendLog {
   }
 
   /**
-   * The entries after `number`, up to the number `last`. They have at most `bytesMax` bytes, unless they are one. That
-   * limit divides only the first cause's sends: a successor with another function would supply the rest in its own form.
+   * The entries after `number`, up to the number `last`. They have at most `bytesMax` bytes, unless they are one. The
+   * sends that one message has caused stay together, unless they come first and exceed that limit: after a failover, a
+   * replica with another function might supply different ones for the rest.
    */
   after(number: number, last: number, bytesMax: number): Entries {
     const from = this.#placeAfter(number);

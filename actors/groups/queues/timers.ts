@@ -11,7 +11,10 @@ export class PendingTimer {
   declare readonly every?: number | undefined;
 
   constructor(
-    /** The deadline in the group's time. A negative one has not begun to run: it is -1 minus the delay. */
+    /**
+     * The deadline in the group's time. A timer whose delay has not started yet, as in `onView`, has -1 minus the
+     * delay.
+     */
     readonly at: number,
     /** Counts the timers of the group from 1. */
     readonly number: number,

@@ -176,8 +176,8 @@ export interface ReplicatedProps<State, Msg> extends CommonProps<State, Msg>, Ve
     | undefined;
   /**
    * For a state that keeps its own deadlines, such as the expiries in a cache: returns the next one. When that time has
-   * come, a member multicasts `message`. The function must then move the deadline on. It must also bear a message that
-   * comes twice or early, so let it compare with `ctx.time`. `ctx.after` has neither duty.
+   * come, a member multicasts `message`. The function must then move the deadline on. It must also tolerate a message
+   * that comes twice or early, so let it compare with `ctx.time`. `ctx.after` has neither duty.
    */
   readonly deadline?: ((state: State) => Deadline<Msg> | undefined) | undefined;
   /**

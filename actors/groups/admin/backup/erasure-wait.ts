@@ -1,4 +1,7 @@
-/** A backup's wait until the results of the objects that were removed before it are out of a member's state. */
+/**
+ * Keeps removed objects out of a backup. The stored results of their calls are erased in the background, so a backup
+ * waits until a member has erased those of earlier removals. See storage/store/keeping/leftovers.ts.
+ */
 import { siblingOf } from '../../../../lib/shard-names.js';
 import { type LocalMember, schedule } from '../../host/local-member.js';
 import { countQuestions, nextErasing, nextLead } from '../../../storage/store/keeping/leftovers.js';
@@ -6,14 +9,20 @@ import { partingShard, servedTablets, tabletsIn } from '../../../storage/store/k
 import type { TabletData } from '../../../storage/store/tablet-types.js';
 
 const pollMillis = 25;
-/** Results for other objects' methods count as needed once their number has not fallen for so many milliseconds. */
+/**
+ * Other objects' methods may still need some results. The wait for those ends when their number has not fallen for so
+ * many milliseconds.
+ */
 const neededMillis = 2000;
 
-/** That of one member. Later removals cannot prolong it without end. */
+/** The wait at one member. Later removals cannot prolong it indefinitely. */
 export class ErasureWait {
   /** True once the shards that the member serves have nothing left to erase. */
   isDone = false;
-  /** Nothing is erased in a parting. If one has such results, the backup must take its shards from this group. */
+  /**
+   * Shards that a split has frozen erase nothing. If they have such results, the backup must take them from this new
+   * group.
+   */
   neededChild: string | undefined;
 
   constructor(
@@ -22,7 +31,7 @@ export class ErasureWait {
     private readonly onProgress: () => void,
   ) {}
 
-  /** Resolves with false if it is over first. */
+  /** Resolves with true when the results are erased, or with false if `isOver` ends the wait first. */
   async run(): Promise<boolean> {
     const { member } = this;
     let isBehind = true;
@@ -39,7 +48,10 @@ export class ErasureWait {
     return this.isDone;
   }
 
-  /** It passes each mark once. */
+  /**
+   * Waits until the removed objects of a shard have had their results found. It visits each removal once, in the order
+   * of the keys.
+   */
   async #leads(data: TabletData): Promise<void> {
     let last: string | undefined;
     for (let mark: string | undefined; this.#has(data); await this.#pause()) {
@@ -62,11 +74,10 @@ export class ErasureWait {
   }
 
   async #questions(data: TabletData): Promise<void> {
-    const { runtime } = this.member.host;
-    const { tablets } = this.member.host.shards;
+    const { runtime, shards } = this.member.host;
     let fewest = Infinity;
     for (let end = Infinity; this.#has(data) && runtime.now() < end; await this.#pause()) {
-      const count = await countQuestions(tablets.open(data));
+      const count = await countQuestions(shards.tablets.open(data));
       if (count === 0) return;
       if (count >= fewest) continue;
       end = runtime.now() + neededMillis;

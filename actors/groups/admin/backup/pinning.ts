@@ -1,4 +1,8 @@
-/** A node's part in a backup: it holds its relays, pins its logs, and hands them out in pieces. See cutting.ts. */
+/**
+ * A node's part in a backup, which is a consistent cut of all durable groups. The node pauses `ctx.send` (the *hold*),
+ * *pins* its WALs so that their present contents stay readable, and hands them out in pieces.
+ * operations/backup/cutting.ts coordinates the nodes.
+ */
 import { hasState } from '../../../../lib/member-phase.js';
 import { membershipIn } from '../../../../lib/membership/configuration.js';
 import type { PinnedLog } from '../../../storage/disk/log-writer.js';
@@ -14,16 +18,16 @@ import { Preparation } from './preparing.js';
 import { encodeRows, rowsMax } from './row-pages.js';
 import { splitPositionOf } from './trimming.js';
 
-/** If the operator falls silent, sends go on after the first time, and pins end after the second. In milliseconds. */
+/** If the operator falls silent, sends resume after `leaseMillis`, and the pins are released after `idleMillis`. */
 const leaseMillis = 2000;
 const idleMillis = 60_000;
 
-/** A log with the volumes that its snapshot names, as both were in one turn. */
+/** A pinned log, with the volumes of stored rows that its snapshot refers to, frozen at the same moment. */
 interface Pinned extends PinnedLog {
   readonly volumes: readonly FrozenVolume[];
 }
 
-/** One cut at one node. */
+/** One node's state for one backup. */
 interface Part {
   readonly pins: Map<string, Pinned>;
   readonly preparation: Preparation | undefined;
@@ -33,7 +37,7 @@ interface Part {
   timer?: object;
 }
 
-/** The actions of a node. */
+/** The admin actions by which a node takes part in backups. */
 export function backupActions(host: Host): NodeActions {
   const { runtime } = host;
   const parts = new Map<string, Part>();
@@ -114,7 +118,7 @@ async function read({ pins }: Part, group: string, args: AdminActions['backup.re
   return Buffer.concat([Uint8Array.of(Number(isLast)), encodeRows(items)]);
 }
 
-/** Returns the reason if a store has failed. */
+/** Pins a log and freezes its volumes. Returns the reason instead if a store has failed. */
 function pinWithVolumes({ disk }: Host, { writer, cursor }: OpenLog): Pinned | string {
   const log = writer.pin();
   try {

@@ -1,4 +1,7 @@
-/** Before a cut, each member with stored rows takes a checkpoint. So no message from before the backup is in its log. */
+/**
+ * Before a backup, each member with stored rows takes a checkpoint. So its WAL holds no older message, which might have
+ * data of removed objects.
+ */
 import { hasState } from '../../../../lib/member-phase.js';
 import { siblingOf } from '../../../../lib/shard-names.js';
 import type { Host } from '../../host/host.js';
@@ -12,13 +15,13 @@ import { ErasureWait } from './erasure-wait.js';
 /** A node answers within this time, even if its checkpoints go on. In milliseconds. */
 export const preparingMillis = 1000;
 
-/** That of one node for one cut. */
+/** The checkpoints of one node for one backup. */
 export class Preparation {
   readonly #begun = new Set<WriteAheadLog>();
   readonly #waits = new Map<LocalMember, ErasureWait>();
   readonly #fresh = new Set<WriteAheadLog>();
   readonly #running = new Set<Promise<unknown>>();
-  /** The groups at its start. */
+  /** The groups that existed when the preparation began. */
   readonly #older: ReadonlySet<string>;
   #progress = 1;
   #isOver = false;
@@ -51,7 +54,7 @@ export class Preparation {
     return hasTablets(member) && !this.#fresh.has(wal) && (this.#begun.has(wal) || !this.#isChild(member));
   }
 
-  /** What holds a stale log up, and the remedy. */
+  /** Why a member has not taken its checkpoint, and the remedy. */
   whyStale(member: LocalMember): string {
     return this.#waits.get(member)?.isDone === false
       ? 'makes no progress in erasing the results of removed objects; see whether the group serves calls, and try again'
@@ -68,7 +71,7 @@ export class Preparation {
     if (this.#older.has(group)) return false;
     return [...this.host.members.values()].filter(hasTablets).some((parent) => {
       const wait = this.#waits.get(parent);
-      // then the child has to erase first
+      // the child is not exempt while its rows may hold results of removed objects
       if (wait && (!wait.isDone || wait.neededChild === group)) return false;
       const first = partingShard(parent.replica.state);
       return first !== undefined && siblingOf(parent.group, first) === group;

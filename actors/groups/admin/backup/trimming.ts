@@ -1,4 +1,7 @@
-/** Takes out of a stored group's snapshot what no restore needs, and what may hold removed objects. */
+/**
+ * Removes from the snapshot of a group of shards what no restore needs, and what may hold data of removed objects. A
+ * *parting* is the part of the state that a split has frozen for the new group.
+ */
 import { siblingOf } from '../../../../lib/shard-names.js';
 
 interface Part {
@@ -29,6 +32,6 @@ export function trim(group: string, snapshot: unknown, children: Children): void
   // the parting itself stays, since later messages of the log depend on it
   if (parting && children.get(siblingOf(group, parting.first)) === parting.position)
     parting.parts = parting.parts.map(() => ({ actors: new Map(), timers: new Map() }));
-  // those are answers for nodes that a restored domain does not have
+  // sessions hold stored replies for nodes that a restored domain does not have
   for (const { shared } of [state, ...others, ...(parting?.parts ?? [])] as Part[]) shared?.sessions?.clear();
 }

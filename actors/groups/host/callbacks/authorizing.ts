@@ -1,8 +1,9 @@
 /**
- * Calls the user's `authorize`, which decides whether a node may join the domain, enter a group, or send requests to a group.
+ * Calls the user's `authorize`, which decides whether a node may join the domain, enter a group, or send requests to a
+ * group.
  *
- * `authorize` judges claims, not proofs: a node that has the domain's key can claim any name. One claim binds a node. If it has limited
- * itself to some groups when it joined, the others keep it out of all other groups.
+ * `authorize` judges claims, not proofs: a node that has the domain's key can claim any name. Only the option `groups`
+ * is enforced: the other nodes keep a node out of all groups that it did not list when it joined.
  */
 import type { Authorize } from '../../../../lib/membership/authorizing.js';
 import { markedBy } from '../../../../lib/membership/restart/ledger.js';
@@ -17,7 +18,7 @@ import { lastOwnerAt, mayBeUnplaced, ownerAt } from '../shards/shard-owners.js';
 
 /** Returns the function with which the core asks whether a node may join the domain or enter a group. */
 export function authorizeFor(host: Host): Authorize {
-  // a node may ask for thousands of groups. Without the user's `authorize`, its claims alone decide
+  // a node may ask for thousands of groups, so this caches the last claims that admit it to all of them
   let unlimited: string | undefined;
   return (claim) => {
     if (claim.metadata === unlimited) return null;
@@ -30,7 +31,7 @@ export function authorizeFor(host: Host): Authorize {
     const { group } = claim;
     const marked = markedBy(group);
     if (marked !== undefined) return objectionToEntry(host, node, nameFor(claims, marked, lastOwnerAt(host, marked)));
-    // a shard may ask before its placement does, and then asks again
+    // the node may ask for a shard before the group that places the shards exists; it then asks again
     const owner = ownerAt(host, group);
     const why = objectionToEntry(host, node, nameFor(claims, group, owner));
     return why !== null && mayBeUnplaced(host, group) ? unplaced + why : why;
@@ -89,7 +90,9 @@ export function objectionToOperator(
   return objectionToEntry(host, node, nameFor(claims, name, lastOwnerAt(host, name)), about);
 }
 
-/** A shard goes by the name of its owner, unless the node lists the shard itself. */
+/**
+ * The name that `authorize` sees. For a shard it is that of the sharded actors, unless the node lists the shard itself.
+ */
 function nameFor(claims: Claims | null, group: string, owner: string): string {
   return claims?.groups?.includes(group) ? group : owner;
 }

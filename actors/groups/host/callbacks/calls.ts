@@ -35,7 +35,7 @@ export function call<A, B, C>(member: LocalMember, f: (a: A, b: B, ctx: C) => un
   return member.calls.isTrusted ? callTrusted(member, f, a, b, ctx) : callWatched(member, f, a, b, ctx);
 }
 
-/** A function of its own, because its closures would take memory at each trusted call. */
+/** Calls `f` under the AsyncLocalStorage. Separate from {@link call}, so that the fast path allocates no closures. */
 function callWatched<A, B, C>(member: LocalMember, f: (a: A, b: B, ctx: C) => unknown, a: A, b: B, ctx: C): unknown {
   const open: UserCall = { member, open: true };
   callsOpen += 1;
@@ -60,7 +60,7 @@ function callWatched<A, B, C>(member: LocalMember, f: (a: A, b: B, ctx: C) => un
   return result;
 }
 
-/** As {@link call}, for a member that is trusted. */
+/** As {@link call}, for a member whose functions have proved synchronous. */
 export function callTrusted<A, B, C>(
   member: LocalMember,
   f: (a: A, b: B, ctx: C) => unknown,
@@ -132,7 +132,9 @@ export function guardOf(host: Host): Guard {
   return host.extensions.get(ReceiptGuard, () => new ReceiptGuard(host));
 }
 
-/** True if the caller is the member's function during a replay of the log. It has sent its messages before. */
+/**
+ * True if the caller is the member's function during a replay of the WAL. Its first run has sent the messages already.
+ */
 export function isRepeating(member: LocalMember): boolean {
   if (!member.replica.isRecovering) return false;
   const inside = calls.getStore()?.member;
@@ -148,14 +150,17 @@ export function applyingMember(): LocalMember | undefined {
   return trusted ?? (open?.open ? open.member : undefined);
 }
 
-/** True if the caller is in the function of a group that gets sends. A backlog may be waiting for that function. */
+/**
+ * True if the caller is in the function of a group that is a target of `ctx.send`. Backpressure must not block such a
+ * caller, since the backlog of sends may drain only when the function returns.
+ */
 export function isInTarget(): boolean {
   return (applyingMember()?.replica.systemState?.counters.size ?? 0) > 0;
 }
 
 /**
  * Called with each message to a group. Warns once if a replicated function sends it to another group at a replica where
- * `ctx.mine` is false: then all replicas do.
+ * `ctx.mine` is false: then every replica sends it.
  */
 export function warnIfRepeated(target: string): void {
   const member = applyingMember();

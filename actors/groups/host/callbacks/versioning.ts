@@ -12,8 +12,12 @@ export type Version<Props> = Props & Pick<Previous<unknown>, 'f' | 'upgrade' | '
 
 /** The props that a version may have of its own. */
 export interface OwnProps {
-  /** These change results, so nobody can guess them. Each list holds props that stand for each other. */
+  /**
+   * The props that affect the function's results, so an earlier version must state its own. Each list holds
+   * alternatives.
+   */
   readonly stated: readonly (readonly string[])[];
+  /** The props that an earlier version takes from the next one, unless it states them. */
   readonly inherited: readonly string[];
 }
 

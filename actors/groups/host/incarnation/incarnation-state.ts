@@ -19,7 +19,9 @@ export interface IncarnationState {
   readonly forced: Forced | undefined;
   /** Own multicasts, by the groups in which this node has a member. */
   readonly outboxes: Map<string, Outbox>;
-  /** The highest number in a group that was left. New outboxes go on from it, so no group sees an id twice. */
+  /**
+   * The highest multicast number in any group that the node has left. New outboxes continue from it, so ids are unique.
+   */
   lastLeft: number;
   /** The questions and requests of this node. */
   readonly requests: Requests;

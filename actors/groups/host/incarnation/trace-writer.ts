@@ -16,13 +16,13 @@ import type { Runtime } from '../runtime/runtime.js';
 export class TraceWriter {
   /** The name of the file; undefined if the records go to a function. */
   readonly file: string | undefined;
-  /** The number of system states that have got their names in this trace. */
+  /** The last number in the name of a system state in this trace: see `TracedCopy` in replica/system-state.ts. */
   copiesNamed = 0;
   readonly #descriptor: number | undefined;
   #lines = '';
   #isOver = false;
 
-  /** `traced` adds the time and the node's id to a record. `ended` hears of the first failure. */
+  /** `traced` adds the time and the node's id to a record. `ended` is called at the first failure. */
   constructor(
     private readonly target: string | ((record: Traced) => void),
     private readonly traced: (record: TraceRecord) => Traced,

@@ -19,7 +19,7 @@ export interface LimitedLog {
 
 /** Creates a limited log that writes to a logger. By default its seconds are those of the real clock. */
 export function limitedLog(log: Logger, after?: SetTimer): LimitedLog {
-  // the line is in the log before the program sees what it explains, and perhaps stops the node for it
+  // a microtask, so that the line is logged before the program sees the event and perhaps stops the node
   const at = (level: 'error' | 'warn') =>
     createReporter(({ message }, fields) => void log.log(level, message, fields), queueMicrotask, after);
   const reporters = { error: at('error'), warn: at('warn') };

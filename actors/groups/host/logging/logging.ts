@@ -43,11 +43,12 @@ export function logFormat(): winston.Logform.Format {
 }
 
 /**
- * Returns the same logger, but one that writes each message as it is, even with a `%`, and {@link escaped}. All log lines of the
- * library go through here. An entry loses the users' data that it quotes, and only a copy at the level `debug` keeps that.
+ * Returns the same logger, but one that writes each message as it is, even with a `%`, and {@link escaped}. All log
+ * lines of the library go through here. It redacts the users' data in an entry, and writes an unredacted copy at the
+ * level `debug`.
  *
- * Log lines contain text from other nodes and from users. If such text has a `%d` in it, winston takes the fields of the line for an
- * argument of the message, and drops them.
+ * Log lines contain text from other nodes and from users. If such text has a `%d` in it, winston takes the fields of
+ * the line for an argument of the message, and drops them.
  *
  * If the logger is not winston's, a `%` gets no special care: only its author knows what that means there.
  */
@@ -81,7 +82,7 @@ export function literalLogger(logger: Logger): Logger {
 /** The levels whose entries keep users' data. */
 const wholeLevels = ['debug', 'silly'];
 
-/** A text as the other levels show it. */
+/** A text redacted and escaped, for the levels above `debug`. */
 function forAll(text: string): string {
   return escaped(withoutContents(text));
 }
@@ -92,7 +93,7 @@ function wantsCopy(logger: Logger, parts: readonly unknown[]): boolean {
   return hasContents && (logger as Partial<Logger>).isLevelEnabled?.('debug') === true;
 }
 
-/** A format may print any field as it is, such as `stack`. */
+/** A copy of an entry with `show` applied to each string. A format may print any field as it is, such as `stack`. */
 function fieldsAs(fields: object, show: (text: string) => string): object {
   const copy: Record<string | symbol, unknown> = { ...fields };
   for (const [name, value] of Object.entries(copy)) if (typeof value === 'string') copy[name] = show(value);
@@ -101,7 +102,7 @@ function fieldsAs(fields: object, show: (text: string) => string): object {
   return copy;
 }
 
-/** Has those methods of a logger that the library calls. */
+/** Redacts and escapes for a logger that is not winston's. The result has only the methods that the library calls. */
 function escapingLogger(logger: Logger): Logger {
   const shown = (parts: readonly unknown[], show: (text: string) => string): unknown[] =>
     parts.map((part) => {

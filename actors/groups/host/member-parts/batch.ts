@@ -15,13 +15,14 @@ export class Batch {
     return this.#awaited;
   }
 
-  /** Asks for a batch. False if the member has one already. */
+  /** Notes that the member is about to be queued in the run loop. False if it is queued or running already. */
   becomeRunnable(): boolean {
     if (this.#state !== 'none') return false;
     this.#state = 'runnable';
     return true;
   }
 
+  /** Notes that the run loop has started the batch. */
   becomeRunning(): void {
     this.#state = 'running';
   }
@@ -38,6 +39,7 @@ export class Batch {
     return true;
   }
 
+  /** Ends the batch, and abandons the promise for which it waits, if any. */
   end(): void {
     this.#state = 'none';
     this.#awaited = undefined;

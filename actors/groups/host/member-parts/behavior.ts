@@ -21,9 +21,15 @@ export interface Behavior extends Required<
   readonly onView: ((state: unknown, view: View, ctx: unknown) => unknown) | undefined;
   readonly onDirect: ((state: unknown, msg: unknown, ctx: unknown) => unknown) | undefined;
   readonly restore: ((snapshot: unknown, earlier: Earlier<unknown, unknown>) => unknown) | undefined;
-  /** Only shards and tools have it: see member/composing/hold-deadlines.ts. */
+  /**
+   * Suspends or resumes the work that a restored backup has stored. Only shards and tools have it: see
+   * member/composing/hold-deadlines.ts.
+   */
   readonly onHold?: ((state: unknown, isHeld: boolean, mark: string) => void) | undefined;
-  /** True if the messages count as no writes when two domains meet. Only rate limits and topics in memory have it. */
+  /**
+   * True if the state is expendable: its messages do not count as writes when two domains of one name meet and one must
+   * give way. Set for rate limits and topics in memory.
+   */
   readonly isTransient?: boolean;
   /** True if the user has given an `onCrash`. */
   readonly isSupervised: boolean;
@@ -40,7 +46,9 @@ export interface Versioning {
   readonly behaviors: ReadonlyMap<number, Behavior>;
   /** The version with which a new group begins. */
   readonly first: () => number;
-  /** See `ShardLayer.earlierVersions`. */
+  /**
+   * For a shard: how to treat the earlier versions that this program no longer has. See `ShardLayer.earlierVersions`.
+   */
   readonly earlier?: { readonly areHeld: boolean; readonly remedy: string } | undefined;
   /** Returns the state for a later version, or a promise of it, and leaves the given one alone. */
   readonly upgrade: (state: unknown, from: number, to?: number) => unknown;

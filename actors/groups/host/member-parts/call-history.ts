@@ -1,8 +1,11 @@
-/** What a member has seen of its user's functions. callbacks/calls.ts calls a synchronous one in a quicker way. */
+/**
+ * Records how a member's functions behave, above all whether they are synchronous. callbacks/calls.ts has a fast path
+ * for those.
+ */
 import type { Behavior } from './behavior.js';
 
 /**
- * After this many calls without a promise, the library takes a function for synchronous. Its text does not show it:
+ * After this many calls without a promise, the library takes a function for synchronous. Its declaration does not tell:
  * `(state, message) => handle(state, message)` may await something for some messages only.
  */
 const trialCalls = 64;

@@ -4,15 +4,15 @@ import type { NodeId } from '../../../../lib/ids.js';
 import type { Deferred } from '../../queues/deferred.js';
 import type { Outbox } from '../../queues/receipts.js';
 
-/** A loss. Only flushes with a token above `after` cover it. */
+/** An event that may have lost messages. Only flushes with a token above `after` report it. */
 interface Loss {
   readonly why: string;
   readonly after: number;
 }
 
-/** What the flushes of a member have to know. */
+/** The losses that a member's next flush has to report, and the data to detect them. */
 export interface FlushAccount {
-  /** What the end of a membership has lost, unless a flush has reported it. */
+  /** The messages lost at the end of a membership, until a flush has reported them. */
   loss?: Loss | undefined;
   /** The same for dropped dispatches. */
   drop?: Loss | undefined;
@@ -20,13 +20,13 @@ export interface FlushAccount {
   covered?: { readonly outbox: Outbox; readonly last: number; isRejected: boolean } | undefined;
   /** The last view of a membership that has ended with its node's incarnation, until the member is back. */
   view?: ViewInfo | undefined;
-  /** The other members of which it had delivered messages that were not stable. */
+  /** The other senders whose messages this member had delivered in that view before they were stable. */
   unsettled?: readonly NodeId[] | undefined;
 }
 
 /** The flushes of one member. */
 export class Flushes {
-  /** Those that have not ended, by token. */
+  /** The flushes in progress, by token. */
   readonly pending = new Map<number, Deferred>();
   /** Made on first use: most members never flush and never lose anything, and a node may have thousands. */
   account: FlushAccount | undefined;

@@ -20,13 +20,13 @@ export class MemberLife {
   readonly ancestors: readonly NactParent[];
   /** Resolves when the member has ended. */
   readonly left: Deferred = unwatched();
-  /** Set if the member has work to do before it leaves at its user's wish. Resolves when that is done. */
+  /** If set, a leave that the user asks for first awaits this function, which hands the member's work over. */
   handOver: (() => Promise<void>) | undefined;
   /** The error of the member's function. Set while the parent of the actor decides what to do about it. */
   blame: string | undefined;
   /** The member's state before the node's present incarnation. Set until the member has a state again. */
   former: FormerState | undefined;
-  /** True once `readiness` has found the node ready with this member, and so with all its copies. */
+  /** True once `readiness` has found the node ready with this member, which then had all its replicas of shards. */
   wasReady = false;
   /** The timer for the next rejoin. */
   rejoinTimer: Timer | undefined;
@@ -35,7 +35,7 @@ export class MemberLife {
 
   constructor(
     actor: NactParent,
-    /** The prop `waitForHolders`. A shard changes it as its placement learns more. */
+    /** The prop `waitForHolders`. For a shard, the sharding layer updates it at run time. */
     public waitsForHolders: boolean,
   ) {
     this.ancestors = ancestorsOf(actor);

@@ -10,7 +10,7 @@ export interface Waiter {
    * sends these multicasts again.
    */
   mark: readonly number[];
-  /** True while earlier calls wait for a slow target, and so have no numbers. */
+  /** True while backpressure holds back earlier calls, which have no multicast numbers yet. */
   isHeld: boolean;
   outbox: Outbox;
   /** The number of the multicast that marks the place of the read in the order; 0 if the read needs none, or it has arrived. */
@@ -26,7 +26,7 @@ export interface Waiter {
 }
 
 /**
- * A recorded copy of a state that `read` has shown to users, who must not change it: see
+ * Detects that a user has mutated the state that `read` has shown, by comparison with a recorded copy: see
  * member/repairing/mutation-guard.ts.
  */
 export interface MutationGuard {
@@ -45,7 +45,7 @@ export interface MutationGuard {
     | undefined;
   /** The objects that reads have returned and that somebody still holds. */
   lent: WeakRef<object>[];
-  /** The timer that renews a record for which the credit was short. */
+  /** The timer that records the state anew once `credit` is enough. */
   renewal?: object | undefined;
   /** The number of entries that may be recorded or compared now. It is a token bucket, which limits the work. */
   credit: number;
@@ -64,6 +64,7 @@ export class Reads {
     return this.#waiting;
   }
 
+  /** Queues a read behind the others. */
   add(waiter: Waiter): void {
     this.#waiting.push(waiter);
   }
@@ -75,7 +76,7 @@ export class Reads {
     return waiting;
   }
 
-  /** Removes the reads behind calls that wait for a slow target. They all fail together. */
+  /** Removes the reads that are queued behind calls under backpressure. They all fail together. */
   dropHeld(): void {
     this.#waiting = this.#waiting.filter(({ isHeld }) => !isHeld);
   }

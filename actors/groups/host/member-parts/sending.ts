@@ -7,7 +7,7 @@ import type { IncarnationState } from '../incarnation/incarnation-state.js';
 
 /** What waits at one member before it is multicast. */
 export class Sending {
-  /** Set while calls wait for a slow target of `ctx.send`. Only messages/backpressure.ts changes it. */
+  /** Set while calls are held back because a target of `ctx.send` is slow. Only messages/backpressure.ts changes it. */
   gate: Gate | undefined;
   /** Set with the first request from outside the group. Only messages/admission.ts changes it. */
   admission: RequestAdmission | undefined;
@@ -18,6 +18,7 @@ export class Sending {
     return this.#held;
   }
 
+  /** Keeps an event until the member is in its group. */
   hold(event: NodeEvent): void {
     this.#held.push(event);
   }
@@ -33,10 +34,10 @@ export class Sending {
   }
 }
 
-/** A call that waits for a slow target. */
+/** A call that backpressure holds back, because a target of `ctx.send` is slow. */
 export interface HeldCall {
   readonly bytes: number;
-  /** The client's number, if it is a request. */
+  /** For a request from outside the group: the number that its client gave it. */
   readonly number?: number;
   readonly isDispatch?: boolean | undefined;
   /** Ends the wait of a caller that has no timeout. The call keeps its place. */
@@ -47,18 +48,19 @@ export interface HeldCall {
 
 /** The calls that a member holds back: see messages/backpressure.ts. They outlast a membership. */
 export interface Gate {
-  /** By caller. */
+  /** A queue for each caller: the node id of a client, or '' for the member's own ref. */
   readonly lanes: Map<string, Queue<HeldCall>>;
+  /** The bytes of the held calls through the member's own ref. */
   ownBytes: number;
   /** The number of calls through the member's own ref that have gone out. */
   admitted: number;
-  /** True while a timer watches that number. */
+  /** True while a timer checks that `admitted` still rises. */
   isWatched?: boolean;
-  /** So many calls go next, once the multicasts of `outbox` before `mark` are applied. */
+  /** The number of calls to release next, once the multicasts of `outbox` before `mark` are applied. */
   window: number;
   outbox: Outbox;
   mark: ReadMark;
-  /** Set once a group further down a chain has held the calls back. */
+  /** Set once the backpressure has come from a downstream group. The member then pauses between windows. */
   pace?: 'ready' | 'pausing';
 }
 
@@ -70,9 +72,9 @@ export interface RequestItem extends Extract<GroupItem, { kind: 'request' }> {
 
 /** The requests from other nodes to this member. It lets them in or refuses them one at a time: see messages/admission.ts. */
 export interface RequestAdmission {
-  /** True once the member passes on its last sends. It then takes only the requests of its own node. */
+  /** True once the member drains its sends before it leaves. It then takes only the requests of its own node. */
   isClosed?: true;
-  /** By client: how often it has asked in vain whether this member stays. */
+  /** By client: how many of its probes for a replica that stays have found this member leaving or not ready. */
   askedToStay?: Map<string, number>;
   readonly waiting: Queue<RequestItem>;
   /** The bytes of the waiting requests. */

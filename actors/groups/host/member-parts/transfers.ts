@@ -10,7 +10,7 @@ interface OutgoingTransfer {
 
 /** The state transfers of one member. */
 export class Transfers {
-  /** Those to joiners, by `view/joiner`; undefined for one that has ended before it began. */
+  /** The transfers to joiners, by `view/joiner`; undefined for one that was cancelled before it began. */
   readonly outgoing = new Map<string, OutgoingTransfer | undefined>();
   /** True if the log already says that copying the state for a transfer took long. */
   isCopyReported = false;

@@ -31,7 +31,7 @@ export class NodeClock {
     readonly ticker: Ticker,
   ) {}
 
-  /** The time of the wall clock when the monotonic clock was zero, as the core last heard it. */
+  /** The time of the wall clock when the monotonic clock was zero, as last given to the core. */
   get wall(): number {
     return this.#wall;
   }
@@ -72,7 +72,7 @@ export class NodeClock {
     for (const each of [core, core.partition.component?.core]) {
       if (!each) continue;
       setClock(each, wall);
-      // as after any stall, a tick is overdue
+      // the machine has slept, so a tick is overdue, as after any stall
       if (noteSleep(each.membership.detector, Math.min(step, this.#slept - sleptBefore)))
         wake(each.membership, each.now);
     }

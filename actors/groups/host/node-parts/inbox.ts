@@ -5,7 +5,7 @@ import type { NodeEvent } from '../../../../lib/events.js';
 export class Inbox {
   #events: NodeEvent[] = [];
 
-  /** In their order. A sender may add its multicast to a batch among them. */
+  /** The events in their order. A sender may append its multicast to the last one: see messages/batching.ts. */
   get events(): readonly NodeEvent[] {
     return this.#events;
   }

@@ -1,4 +1,4 @@
-/** A node's way from its start to its end: its phase, what has made it stop, and its graceful leave. */
+/** The lifecycle of a node: its phase, the error that has stopped it, and its graceful leave. */
 import { type Deferred, deferred, unwatched } from '../../queues/deferred.js';
 import type { Leftover } from '../../types/domain.js';
 
@@ -18,7 +18,7 @@ export class NodeLife {
   /** Resolves when the node has ended, and has closed its files and sockets. */
   readonly left: Deferred = unwatched();
   readonly departure = new Departure();
-  /** For `readiness`: what tools have added with `Environment.onReadiness`, and whether it has found the node ready. */
+  /** For `readiness`: the checks added with `Environment.onReadiness`, and whether the node has ever been ready. */
   readonly readiness = { probes: new Set<() => string | undefined>(), wasReady: false };
   #phase: NodePhase = 'opening';
   #isFinishing = false;
@@ -60,10 +60,12 @@ export class NodeLife {
     return this.#diskFailure;
   }
 
+  /** Notes that the disk and the transport are open. */
   becomeRunning(): void {
     this.#phase = 'running';
   }
 
+  /** Notes that the node's members are leaving their groups. */
   becomeLeaving(): void {
     this.#phase = 'leaving';
   }
@@ -101,7 +103,7 @@ export class NodeLife {
   }
 }
 
-/** Tells work to end, because its node leaves. Returns a promise while some is left. */
+/** A shutdown hook: tells work to end because its node leaves. Returns a promise if some is still running. */
 export type Finish = () => Promise<unknown> | undefined;
 
 /** What a graceful leave waits for, for how long, and what it has left behind. node/finishing.ts carries it out. */
@@ -117,24 +119,27 @@ export class Departure {
     return this.#deadline;
   }
 
-  /** Rises with each step of a state transfer or of a last send. A node that leaves stays while it rises. */
+  /** Counts the progress of state transfers and of draining sends. A node that leaves waits while it rises. */
   get progress(): number {
     return this.#progress;
   }
 
-  /** The states that have ended with the node. Empty until it has left. */
+  /** The groups whose last replica the node could not hand over. Empty until it has left. */
   get leftovers(): Leftover[] {
     return this.#leftovers;
   }
 
+  /** Sets or moves {@link deadline}. */
   setDeadline(at: number): void {
     this.#deadline = at;
   }
 
+  /** Raises {@link progress}. */
   noteProgress(): void {
     this.#progress += 1;
   }
 
+  /** Sets {@link leftovers}, at the end of the leave. */
   report(leftovers: Leftover[]): void {
     this.#leftovers = leftovers;
   }

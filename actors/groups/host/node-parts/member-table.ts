@@ -20,6 +20,7 @@ export class MemberTable<Member extends { readonly group: string }> {
     return this.#current.size;
   }
 
+  /** The members that wait for their predecessors to end, by group. */
   get successors(): ReadonlyMap<string, Member> {
     return this.#successors;
   }
@@ -44,7 +45,7 @@ export class MemberTable<Member extends { readonly group: string }> {
     return this.#current.entries();
   }
 
-  /** Makes a member that joins its group the node's member of it. */
+  /** Registers a member as it joins its group, and clears the group's fault and refusal. */
   enter(member: Member): void {
     this.#current.set(member.group, member);
     this.#remembered?.set(member.group, member);
@@ -73,7 +74,10 @@ export class MemberTable<Member extends { readonly group: string }> {
     return successor;
   }
 
-  /** From now on the table remembers the latest member of each group, also after its end. A leave reports on them. */
+  /**
+   * From now on the table remembers the latest member of each group, also after its end. A graceful leave needs them to
+   * report which states were lost.
+   */
   beginRemembering(): void {
     this.#remembered = new Map(this.#current);
   }
@@ -93,7 +97,10 @@ export class MemberTable<Member extends { readonly group: string }> {
 
 /** What has gone wrong with a node's members, by group. Probes, metrics and the test kit report it. */
 export class Incidents {
-  /** The states that have lost against another history. Users find them in `Domain.setAside`, and may remove them. */
+  /**
+   * The states that were discarded because the domain went on with another history. Users find them in
+   * `Domain.setAside`, and may remove them.
+   */
   readonly setAside = new Map<string, unknown>();
   readonly #faults = new Map<string, string>();
   readonly #refusals = new Map<string, string>();
@@ -114,14 +121,17 @@ export class Incidents {
     return this.#skipped;
   }
 
+  /** Records why the member of a group has stopped by itself. Only the most recent groups are kept. */
   noteFault(group: string, why: string): void {
     setRecent(this.#faults, group, why, groupsLeftMax);
   }
 
+  /** Records why a group has refused this node's spawn. */
   noteRefusal(group: string, why: string): void {
     setRecent(this.#refusals, group, why, groupsLeftMax);
   }
 
+  /** Records the error at which a member has skipped a message. */
   noteSkipped(group: string, why: string): void {
     setRecent(this.#skipped, group, why, groupsLeftMax);
   }
@@ -131,12 +141,12 @@ export class Incidents {
     if (this.#faults.get(group) === why) this.#faults.delete(group);
   }
 
-  /** Called when the program spawns a group anew. */
+  /** Forgets the skipped message of a group. Called when the program spawns the group anew. */
   clearSkipped(group: string): void {
     this.#skipped.delete(group);
   }
 
-  /** Called when a member joins its group. */
+  /** Forgets the fault and the refusal of a group. Called when a member joins the group. */
   clear(group: string): void {
     this.#faults.delete(group);
     this.#refusals.delete(group);

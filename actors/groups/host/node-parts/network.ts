@@ -5,7 +5,9 @@ import type { Letterbox } from '../runtime/letterbox.js';
 
 /** The open connections of a node. node/opening.ts opens them. */
 export class Network {
-  /** The buffers of packets to all nodes that the transport has taken but not sent at once. It may still read them. */
+  /**
+   * The buffers of multicast packets that the transport has queued. It may still read them, so they must not change.
+   */
   readonly beingSent = new WeakSet<ArrayBufferLike>();
   #transport: Transport | undefined;
   #keys: HeldKeys | undefined;
@@ -23,7 +25,10 @@ export class Network {
     return this.#keys;
   }
 
-  /** Where others leave a notice before they exclude this node. Only nodes with the quorum `verified-deaths` have one. */
+  /**
+   * The socket at which other nodes leave a notice before they exclude this one: see runtime/letterbox.ts. Only nodes
+   * with the quorum `verified-deaths` have one.
+   */
   get letterbox(): Letterbox | undefined {
     return this.#letterbox;
   }
@@ -38,18 +43,22 @@ export class Network {
     return this.#isMoving;
   }
 
+  /** Takes over the keys. {@link close} stops watching their file. */
   useKeys(keys: HeldKeys): void {
     this.#keys = keys;
   }
 
+  /** Takes over an open letterbox, which {@link close} closes. */
   useLetterbox(letterbox: Letterbox): void {
     this.#letterbox = letterbox;
   }
 
+  /** Takes over an open transport, which {@link close} closes. */
   useTransport(transport: Transport): void {
     this.#transport = transport;
   }
 
+  /** Notes that the node's address has changed, and that a second transport is being opened. */
   beginMove(): void {
     this.#isMoving = true;
   }

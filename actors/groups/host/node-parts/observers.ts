@@ -4,13 +4,15 @@ import type { TraceRecord } from '../../../../lib/trace/format.js';
 
 /** Observes the traffic of a node without changing it: see operations/inspector/. */
 export interface Watcher {
-  /** True while it reads packets. The node then asks the others for those of all groups. */
+  /**
+   * True while the watcher reads packets. The node then also asks for the packets of groups of which it is no member.
+   */
   isListening(): boolean;
   /** Called with each datagram of groups, sent or received. The watcher must not keep or change its bytes. */
   packet(bytes: Uint8Array): void;
   /** Called with the items that a member's actor is about to get. */
   items(group: string, items: readonly GroupItem[]): void;
-  /** Called with the records of the trace that tell what becomes of a component's state. */
+  /** Called with the records of the trace that tell how the states of a partitioned group are merged. */
   readonly merging: (record: TraceRecord) => void;
 }
 
@@ -32,7 +34,7 @@ export interface SendSpan {
   end(error?: unknown): void;
 }
 
-/** The span of a layer's call, or of its run. */
+/** The span of a call to an object, at the caller or where the method runs. */
 type CallSpan = Omit<SendSpan, 'sent'> & { within<T>(run: () => T): T };
 
 /** Creates trace spans: see operations/telemetry/. */
@@ -41,7 +43,7 @@ export interface Tracing<Member> {
   begin(group: string, operation: 'send' | 'ask'): SendSpan | undefined;
   /** Runs a member's function on a message, in a span that follows from the sender's span. */
   process(member: Member, item: Delivery, context: Uint8Array, run: () => unknown): unknown;
-  /** See `LayerPort.span`. */
+  /** Begins the span of a call to an object: see `LayerPort.span`. */
   call(name: string, method: string, context?: Uint8Array): CallSpan | undefined;
   /** Runs the protocol outside of all spans. Otherwise its work would count for whichever caller happened to wake it. */
   apart(run: () => void): void;

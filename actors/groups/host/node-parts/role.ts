@@ -1,8 +1,11 @@
-/** What a process does in its domain, as far as its spawns have shown. See node/voting-caller.ts. */
+/**
+ * Whether a process holds replicas or is only a client, as far as its spawns have shown. node/voting-caller.ts warns of
+ * a client that votes.
+ */
 export class Role {
   #hasCalled = false;
   #hasMember = false;
-  /** Called when a process that has spawned nothing so far says `replica: false`. */
+  /** Called if the first spawn of the process says `replica: false`. */
   onFirstCall: (() => void) | undefined;
 
   /** True if all spawns so far have said `replica: false`, and there was one. */

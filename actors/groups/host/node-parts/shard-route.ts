@@ -1,4 +1,11 @@
-/** What the runtime knows of sharded actors. The rest is in sharding/, which only their users load. */
+/**
+ * The interface through which members and requests reach sharded actors. The rest is in sharding/, which only their
+ * users load.
+ *
+ * A group holds a range of shards, and has the name of the first. A shard's *address* is the name of a group that
+ * begins with it. The *placement* is the group that assigns shards to nodes. A *layer* is code on top of sharded
+ * actors, such as objects.
+ */
 import type { Config } from '../../../../lib/membership/configuration.js';
 import { placedShard } from '../../../../lib/membership/shards.js';
 import { groupAtOrBelow, isAddress, ownerOfGroup, shardAt, type ShardName } from '../../../../lib/shard-names.js';
@@ -12,7 +19,7 @@ export const asPlacement = Symbol('placement');
 /** The prop by which a shard gets the versions of its keyed actors. */
 export const asShard = Symbol('shard');
 
-/** Why a donor turns a joiner away for a moment (rule Z8). */
+/** The reason with which a donor postpones a state transfer, while it drops states that cannot be encoded (rule Z8). */
 export const purgesFirst = 'it first drops the keys that cannot be sent';
 
 /** The reason and the remedy if a shard and another group have the same name (rule Z1). */
@@ -24,7 +31,7 @@ export function nameClash(group: string): string {
 export interface Failure {
   readonly id: string;
   readonly row: () => { time: number; why: string; wasAsked: boolean; message: Uint8Array };
-  /** Only for that of a layer. Resolves when the shard cannot lose the step. */
+  /** Retries or removes the message, if a layer keeps it. Resolves when the shard has committed that step. */
   settle?(step: 'retry' | 'afresh' | 'remove'): Promise<'done' | 'unknown'>;
 }
 
@@ -34,12 +41,12 @@ export interface LayerBacklog {
   /** Some messages that keep failing, and will run again. */
   retries(): ShownRetry[];
   failedCount(): number;
-  /** All but the first `offset`. */
+  /** The failed messages, without the first `offset`. */
   failed(offset: number): AsyncIterable<Failure>;
   failure(id: string): Promise<Failure | undefined>;
 }
 
-/** A shard, as the calls of this node and the requests of others meet it. */
+/** What this node knows of one shard, to route its own calls and to admit the requests of other nodes. */
 export interface ShardRoute {
   /** The name of the actors, and the shard's number. */
   readonly address: ShardName;
@@ -48,27 +55,29 @@ export interface ShardRoute {
   ended: number;
   /** The group that holds the shard, if this node knows one. A split may just have taken the shard away from it. */
   readonly group: string | undefined;
-  /** The function of the shard's members; undefined once this node's part in it has ended. */
+  /** The function of the shard's members; undefined once the actors have stopped at this node. */
   readonly f: unknown;
   /** The class of the keyed refs, if a layer gives them methods. */
   readonly refClass: unknown;
-  /** Of the group that begins at the shard. Undefined if that can have no tablets here. */
+  /**
+   * Transfers the stored rows of the group that begins at this shard. Undefined if that group can store no rows here.
+   */
   readonly rows: RowTransfers | undefined;
-  /** Undefined without a layer or a replica. */
+  /** The messages that the layer keeps; undefined without a layer, or if this node has no replica. */
   backlog(): LayerBacklog | undefined;
   /** The error for a new call, if the shard cannot serve it. */
   refusal(): Error | undefined;
-  /** See `ShardLayer.checkMessage`. */
+  /** The error for a message that the layer refuses: see `ShardLayer.checkMessage`. */
   checkMessage(message: unknown): Error | undefined;
   /** The error for a call that has failed, if the shard is the cause. */
   failure(maybeDone: boolean): Error | undefined;
   /** Why this program must not go on with a state that it has read from a log. */
   objectionTo(state: unknown): string | undefined;
-  /** True if this node's member of the shard has the state that counts. */
+  /** True if this node's replica of the shard is authoritative. Otherwise it is fenced: see {@link isFenced}. */
   isOpen(): boolean;
   /** True if the placement knows of a state of the shard, so that no initial state can replace it. */
   isRecorded(): boolean;
-  /** True while the shard's group can begin from the one that has split it off. */
+  /** True during a split, while the shard's new group can take its first state from the parent group. */
   isSplittingOff(): boolean;
   /** Makes all replicas drop the keys whose states cannot be sent. False if they cannot. */
   purge(): boolean;
@@ -76,15 +85,15 @@ export interface ShardRoute {
   label(key: string): string;
   /** Why a call has timed out, if a function is the cause. `isDelivered`: the shard has it, and nobody has replied. */
   whyLate(key: string | undefined, isDelivered: boolean): string | undefined;
-  /** See `LayerPort.has`. */
+  /** Whether the key has a state: see `LayerPort.has`. */
   has(key: string): Promise<boolean>;
   /** `read` for a keyed actor. */
   read(key: string, f: (state: unknown, at: ReadContext) => unknown, options?: ReadOptions): Promise<unknown>;
 }
 
-/** This node's requests to a shard that another group than its address may hold: see messages/lanes.ts. */
+/** This node's queue of requests to a shard that may move to another group: see messages/lanes.ts. */
 export interface ShardLane {
-  /** Soon sends those that need wait no longer. */
+  /** Schedules a check for waiting requests that can be sent now. */
   review(): void;
 }
 
@@ -95,35 +104,41 @@ export interface Whereabouts {
 }
 
 /**
- * The group for a message to this name; undefined while this node knows none (rule Z17). A name that no shard can have is
- * its own group. Any other result than the name may be outdated or a guess, so that group checks its range.
+ * The group to which a message for this address goes; undefined while this node knows none (rule Z17). A name that is
+ * no shard's address maps to itself. Any other result may be stale or a guess, so that group checks that it holds the
+ * shard.
  */
-export function groupHolding({ incarnation, shards: { routes } }: Whereabouts, address: string): string | undefined {
-  const route = routes.get(address);
+export function groupHolding({ incarnation, shards }: Whereabouts, address: string): string | undefined {
+  const route = shards.routes.get(address);
   const groups = incarnation.domain?.groups;
   const listed = route?.group;
   if (listed === address || (listed !== undefined && groups !== undefined)) return listed;
   if (groups?.has(address)) return address;
   if (!isAddress(address) || shardAt(address) === 0) return address;
-  // a node that runs the actors is about to get their table
+  // a node that has spawned the actors will soon get the table of shards, and need not guess
   if (groups === undefined || route?.f || !placedShard(groups, address)) return undefined;
   return groupAtOrBelow(address, (group) => groups.has(group));
 }
 
-/** True if a member has a state of a shard that must not count: it lets no request in, fires no timer and sends nothing. */
+/**
+ * True if a member's replica of a shard is not authoritative. It then admits no request, fires no timer and sends
+ * nothing.
+ */
 export function isFenced(member: { host: Whereabouts; group: string }): boolean {
   return member.host.shards.routes.get(member.group)?.isOpen() === false;
 }
 
-/** What a node tells a placement of the logs that it does not use: see member/durable/idle-logs.ts. */
+/**
+ * A node's report to a placement of the shards' WALs that lie unused in its directory: see member/durable/idle-logs.ts.
+ */
 export interface IdleLogs {
-  /** The node that has them. The message's sender is only its contact, unless that node is a member of the placement. */
+  /** The node that has the logs. Unless it is a member of the placement, another node multicasts the report for it. */
   readonly node: string;
   /** The cause and its remedy. */
   readonly why: string;
-  /** True if its program has tried and does not fit, so that waiting is of no use. */
+  /** True if the node's program has spawned the actors and is incompatible, so that waiting is of no use. */
   readonly isMisfit: boolean;
-  /** The lineage in which the views count. */
+  /** The lineage (the domain's history since one bootstrap) to which the view numbers in `logs` belong. */
   readonly domain: string;
   /** The last view of each log; 0 if that is forgotten, or was in another lineage. */
   readonly logs: readonly (readonly [shard: number, view: number])[];
@@ -134,6 +149,9 @@ export interface ShownRetry {
   /** Its object and its method. */
   readonly title: string;
   readonly bytes: number;
-  /** The number of its failures, in words that follow the title. The inspector shows them without its token. */
+  /**
+   * The number of its failures, in words that follow the title. The inspector shows them even to a visitor without its
+   * access token.
+   */
   readonly why: string;
 }

@@ -13,7 +13,7 @@ export class ShardTable {
   readonly layers = new LayerExchange();
 
   constructor(
-    /** The rows of its stored shards, and their cache. */
+    /** The stored rows of the node's shards, in one *tablet* for each shard, and their cache. */
     readonly tablets: Tablets,
     readonly checkpointPauses: CheckpointPauses,
   ) {}

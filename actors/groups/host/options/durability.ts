@@ -1,6 +1,6 @@
 /** The default of the option `durable`, for actors, objects and tools alike. */
 
-/** What decides where a state is kept, unless the user has. */
+/** The facts on which the default depends. */
 export interface DurabilityCase {
   /** True if the process has a `directory`. */
   readonly hasDirectory: boolean;

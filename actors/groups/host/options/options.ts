@@ -21,7 +21,9 @@ import { asScript } from './script.js';
 import { consoleLogger, literalLogger } from '../logging/logging.js';
 import type { DetectorOptions, GroupsOptions, LimitOptions } from '../../types/options.js';
 
-/** The options with all defaults. Only the window may still be open, because its default depends on the socket. */
+/**
+ * The options with all defaults. Only `windowBytes` may still be undefined, because its default depends on the socket.
+ */
 export type ResolvedOptions = Readonly<ReturnType<typeof resolveOptions>>;
 
 let systems = 0;
@@ -107,7 +109,9 @@ export function resolveOptions(options: GroupsOptions, resolvePath: (path: strin
     /** 0 if the user has stated no number. */
     voters,
     directory,
-    /** The same, but a script keeps it: its domain must be the one that uses this directory. */
+    /**
+     * As `directory`, but also set in a script, which opens no folder and still must join the domain of this directory.
+     */
     statedDirectory: directory,
     disposable: checkedFlag('disposable', options.disposable ?? false),
     weight: weightOption(options.weights, name),
@@ -133,7 +137,7 @@ export function resolveOptions(options: GroupsOptions, resolvePath: (path: strin
     timeout,
     timeoutMax: time('timeoutMax', detector.timeoutMax ?? Math.min(3 * timeout, optionMillisMax), 1),
     discovery: time('discovery', detector.discovery ?? defaults.discovery, 0),
-    // longer than a living process can be silent, unless the user has set the time
+    // by default longer than a live process can be silent
     discoveryMax: detector.discovery ?? Math.min(1.5 * timeout, optionMillisMax),
     rejoin: checkedFlag('rejoin', options.rejoin ?? true),
     onFailure: optional('onFailure', options.onFailure, isFunction, 'a function'),

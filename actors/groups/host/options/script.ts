@@ -1,4 +1,4 @@
-/** What `script: true` makes of the options that a script shares with its servers. */
+/** The options that `script: true` overrides, so that a short-lived client can use the same options as its servers. */
 import type { TransportFactory } from '../../../../transport/transport.js';
 import type { GroupsOptions } from '../../types/options.js';
 
@@ -11,7 +11,10 @@ interface Own {
   readonly transport: TransportFactory;
 }
 
-/** Leaves a server on the same machine its name, vote, files and ports. `name` is unique to this process. */
+/**
+ * Keeps a script from taking the name, vote, files and ports of a server on its machine. `name` is unique to this
+ * process.
+ */
 export function asScript({ trace, transport }: Own, name: string): Own {
   return {
     name: `script-${name}`,

@@ -1,6 +1,10 @@
 /**
- * What one member keeps for `ctx.send` and `ctx.after` during a membership: the effects of its open call, its work as
- * the relay, and its alarm. None of it is replicated, so a successor begins without it. system-state.ts has the rest.
+ * What one member keeps for `ctx.send` and `ctx.after` during a membership. None of it is replicated: system-state.ts
+ * has the replicated part.
+ *
+ * A *send* is a message of `ctx.send`, from a *source* group to a *target* group. The source's oldest member, the
+ * *relay*, transmits it, but only when the message that caused it can no longer be lost. To learn that, the relay
+ * multicasts a uniform *marker*, which *releases* the sends before it.
  */
 import type { Precedent } from '../../../storage/codec/precedents.js';
 import type { SendLog } from '../../queues/send-log.js';
@@ -20,10 +24,10 @@ export type StagedEffect =
 
 /** The effects of the open call, and what they add to the amounts that have limits. */
 export interface Staged {
-  /** So many of the first sends are work from a backup, and a hold takes them. */
+  /** So many of the first sends were stored in a restored backup, and wait until an operator releases them. */
   sendsOfBackup?: number;
   readonly effects: StagedEffect[];
-  /** Its sends to single actors: see member/composing/actor-sends.ts. */
+  /** Its sends to plain actors, which one replica dispatches: see member/composing/actor-sends.ts. */
   tellings?: (() => void)[];
   readonly isOfView: boolean;
   sends: number;
@@ -32,33 +36,39 @@ export interface Staged {
   timersWeight: number;
   /** What was full, if the call has got `BacklogFull`. */
   overflow?: string;
-  /** True if its sends were admitted earlier, so that a full outbox takes them. */
+  /** True if its sends were admitted earlier, so that the limits of the outbox do not apply. */
   passesLimits?: boolean;
 }
 
-/** What the oldest member knows about transmitting one log. It is no part of the replicated state. */
+/** The relay's transmission state for one `SendLog`, as in a go-back-N protocol. It is not replicated. */
 export class RelayLink {
   /** The sends up to this number stand before a marker that the relay has applied. */
   marked: number;
-  /** The sends up to this number may be transmitted, because the source cannot lose their causes. */
+  /**
+   * The sends up to this number may be transmitted, because the source can no longer lose the messages that caused
+   * them.
+   */
   released: number;
   /** The number of the last send that was transmitted, and of the last one that the target has confirmed. */
   sent: number;
   confirmed: number;
-  /** False while the target may have other sends under this log's numbers; up to `displaced` it is known to. */
+  /**
+   * False while the target may have received other sends under this log's numbers, from a history that the source has
+   * lost. Up to `displaced` it is known to have: see member/composing/forks.ts.
+   */
   isCompared: boolean;
   displaced = 0;
-  /** The group whose sends pile up, by the target's last reply. */
+  /** The congested group that the target has named in its last reply: itself, or one downstream. */
   reported: string | undefined;
   /** The number of batches under way. */
   underway = 0;
-  /** Counts how often the relay has gone back to `confirmed`. Answers to earlier batches then change nothing. */
+  /** Counts the retransmissions from `confirmed` on. Answers to the batches of earlier rounds are ignored. */
   round = 0;
   /** The number of attempts in a row that have brought no progress. */
   failures = 0;
-  /** True while the next attempt has to wait. */
+  /** True during the back-off before the next attempt. */
   isPaused = false;
-  /** True if the log already says that the target holds the sends up. */
+  /** True once a warning has said that the target holds the sends up. */
   isReported?: true;
   /** Why the last attempt has failed. */
   why: string | undefined;
@@ -77,7 +87,7 @@ export class Relay {
   readonly links: Map<SendLog, RelayLink> = new Map();
   /** The number of its own `kindRelayed` multicast that has not been applied yet; 0 if there is none. */
   marker = 0;
-  /** What that marker releases. */
+  /** The sends that this marker releases: for each link, the last number. */
   listed: readonly (readonly [RelayLink, number])[] = [];
   /** Releases that wait until their position is `synced`. Oldest first. */
   readonly unsynced: {
@@ -86,20 +96,28 @@ export class Relay {
   }[] = [];
   /** The replicas agree up to this position on which messages are left out: see member/repairing/omissions.ts. */
   agreed = 0;
-  /** Those that this replica had left out at a later position. */
+  /**
+   * The ids of the messages that this replica had skipped by a later position, and on which the replicas have yet to
+   * agree.
+   */
   doubted?: { readonly position: number; readonly ids: readonly string[] } | undefined;
   /** The group cannot lose anything up to this position. */
   synced = 0;
-  /** True while a timer waits to send the next marker, and while one waits to look for vanished sources. */
+  /** True while a timer waits to send the next marker, and while one waits to look for sources that no longer exist. */
   isDelaying = false;
   isSweeping = false;
-  /** The precedents that are known to be confirmed. */
+  /**
+   * The sends of the parent group, from before a split, that are known to be confirmed: see
+   * member/composing/ancestors.ts.
+   */
   readonly cleared = new Set<Precedent>();
-  /** True once the relay has begun to ask about them. */
+  /** True once the relay has begun to ask the parent group about those sends. */
   isAsking = false;
   /** The keys of the counters that the next marker tells the group to forget. */
   vanished: readonly string[] = [];
-  /** The group that the relay probes, and the same once it has said that its sends pile up. */
+  /**
+   * The downstream group that the relay probes for congestion. `heldBy` is the same group once it has confirmed that.
+   */
   suspect?: string | undefined;
   heldBy?: string | undefined;
 }
@@ -114,6 +132,6 @@ export class Alarm {
   /** How often in a row the function has thrown at the message of `deadline`, and the group's time of the next attempt. */
   failures = 0;
   retryAt = -Infinity;
-  /** The number of the last multicast with such a message, until it fails. */
+  /** The number of the last multicast with the message of `deadline`, until the function throws at it. */
   attempt = 0;
 }

@@ -1,5 +1,5 @@
 /**
- * Lists a shard's keys in pages. A listing sorts them once, into an index that goes with its last page.
+ * Lists a shard's keys in pages. A listing sorts them once, into an index that is dropped after its last page.
  *
  * Invariant: a page is the same with any index and with none, since replicas compare their replies.
  */
@@ -15,16 +15,18 @@ export const pageCharsMax = 64 * 1024;
 
 /** The listings that are under way at one replica. */
 export class KeyListings {
-  /** By shard: the keys with a prefix, and all that have come since. Some may have gone. */
+  /** By shard: the keys with a prefix, and all keys added since. Some may have been deleted. */
   readonly #indexes = new WeakMap<Actors, { prefix: string; sorted: readonly string[]; added: string[] }>();
 
-  /** Call it for each new key. Many of them end an index, also that of an abandoned listing. */
+  /**
+   * Call it for each new key. After many new keys the index is dropped, which also frees that of an abandoned listing.
+   */
   noteAdded(actors: Actors, key: string): void {
     const index = this.#indexes.get(actors);
     if (index && index.added.push(key) > index.sorted.length / 8) this.#indexes.delete(actors);
   }
 
-  /** The keys with this prefix behind `after`, as many as fit into a reply. */
+  /** The keys with this prefix that sort after `after`, as many as fit into a reply. */
   pageOf(actors: Actors, after: string | null, prefix = ''): KeysReply {
     let index = this.#indexes.get(actors);
     if (!index || !prefix.startsWith(index.prefix)) {

@@ -1,14 +1,17 @@
-/** What a member has asked others before it leaves, and their answers: see member/composing/draining.ts. */
+/**
+ * A member that leaves first drains its sends. It probes the targets for their progress, and the other replicas for one
+ * that stays. This file holds the answers: see member/composing/draining.ts.
+ */
 import type { SendLog } from '../../queues/send-log.js';
 import type { View } from '../../types/views.js';
 
-/** How far a target has said that it is, and when to ask again. */
+/** The last send that a target has reported as applied, and the time of the next probe. */
 interface Progress {
   applied: number;
   at: number;
 }
 
-/** The probes of one membership. Other replicas have none, so the system state cannot hold them. */
+/** The probes of one membership. They are local, so they are no part of the replicated system state. */
 export class LeaveProbes {
   /** By view: false while the question is open, and true once another replica has said that it stays. */
   readonly stayers = new WeakMap<View, boolean>();

@@ -1,6 +1,7 @@
 /**
- * What a member of a partitionable group (`whenCut: 'both'`) needs for merges. Each component of a partition changes
- * its own state. After the heal, members *carry* these states to the group, which merges them.
+ * What a member of a partitionable group (`whenCut: 'both'`) needs for merges. Each side of a partition, or
+ * *component*, changes its own state. When the partition heals, members *carry* these states to the group, which merges
+ * them.
  *
  * This file has plain data. The functions are in member/merging/.
  */

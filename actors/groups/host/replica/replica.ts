@@ -33,7 +33,7 @@ export interface HistoryPoint {
 export class Replica {
   /** The actor's state. In a replicated group it is the group's state only if its phase says so. */
   state: unknown;
-  /** The version of that state, and the last attempt to upgrade it: see member/versions/switching.ts. */
+  /** The version of that state, and the last dry run of its upgrade: see member/versions/switching.ts. */
   version = 0;
   rehearsal?: { readonly version: number; readonly endedAt: number; readonly failure?: string | undefined } | undefined;
   /** The replicated timers, outbox and counters; undefined until the group needs them. */
@@ -46,17 +46,22 @@ export class Replica {
   readonly composing = new Composing();
   readonly output = new HeldOutput();
   readonly arrival = new Arrival();
-  /** What a background check has found wrong with the state: see member/transfer/state-checks.ts. */
+  /**
+   * Why the state could not be transferred, if a background check has found that: see member/transfer/state-checks.ts.
+   */
   unsendable: string | undefined;
-  /** Only a group of shards has any. */
+  /** The listings of keys in progress. Only a group of shards has any. */
   readonly listings = new KeyListings();
   /** True if the group's state began as the initial state of this member. */
   bootstrapper = false;
-  /** True while the actor applies its log again. */
+  /** True while the actor replays its WAL. */
   isRecovering = false;
-  /** Meanwhile: the steps of each record that it has read and not begun. */
+  /** During the replay: the steps of the records that are read and not applied yet. */
   stepsAhead: Iterable<readonly Step[]> | undefined = undefined;
-  /** True if the actor has got messages of users, and its node does not know of a write yet: see member/pipeline/first-write.ts. */
+  /**
+   * True if the actor has got users' messages that the core has not yet counted as a write: see
+   * member/pipeline/first-write.ts.
+   */
   hasMessages = false;
   /** The position of the last delivery. */
   position = 0;
@@ -73,7 +78,7 @@ export class Replica {
   readonly comparing = new Comparing();
   /** The multicasts that the member had received and not delivered when its node's incarnation ended. */
   rest: readonly Deliveries[] | undefined;
-  /** Only in a partitionable group. */
+  /** The version vector of the state. Only in a partitionable group. */
   ancestry: Ancestry | undefined;
 
   /** Set `hasCodec` if the user gave the group a codec. */
@@ -89,7 +94,7 @@ export class Composing {
   fired: PendingTimer | undefined;
   /** The number of the last send before this view, by target. */
   inherited: ReadonlyMap<string, number> | undefined;
-  /** The group further down a chain whose sends pile up, by this view's last marker. */
+  /** The congested downstream group, as the relay's last marker in this view has named it: see effect-state.ts. */
   heldBy: string | undefined;
   relay: Relay | undefined;
   alarm: Alarm | undefined;
@@ -97,11 +102,17 @@ export class Composing {
   retried: WeakSet<FailedMessage> | undefined;
   /** Undefined until the member prepares to leave. */
   leaveProbes: LeaveProbes | undefined;
-  /** The position of the last marker, and the counts of timers and sends there: see member/composing/warnings.ts. */
+  /**
+   * The position of the relay's last marker, and the counts of timers and sends there: see
+   * member/composing/warnings.ts.
+   */
   atMarker: readonly [position: number, counts: string] | undefined;
 }
 
-/** What a durable replica holds back until all members have its cause on disk: see member/answering/output-commit.ts. */
+/**
+ * Output commit: the output that a durable replica holds back until all members have its cause on disk. See
+ * member/answering/output-commit.ts.
+ */
 export class HeldOutput {
   /** In a durable group: the point up to which all members have the history on disk. */
   onDisks: HistoryPoint | undefined;
@@ -119,7 +130,7 @@ export class Arrival {
   pagesHash: Hash | undefined;
   /** Set while another member sends the state to this one. */
   incoming: IncomingTransfer | undefined;
-  /** The tablets that belong into that state, just before its last chunk. */
+  /** The stored rows that the joiner has fetched for that state. Set just before the last chunk. */
   fetched: readonly TabletData[] | undefined;
 }
 
@@ -144,7 +155,7 @@ export class IncomingTransfer {
 export class Comparing {
   /** Digests of the state, by position. */
   readonly digests = new Map<number, MemberPoll<string>>();
-  /** True if the log already says that a member does not send its digests. */
+  /** True once a warning has said that a member does not send its digests. */
   isBehind = false;
   /** This member has seen the multicasts of this view and of later ones. */
   since = 0;
@@ -152,21 +163,31 @@ export class Comparing {
   omissions: Omissions | undefined;
   /** True while a supervisor decides about a fault, which the omissions do not show yet. */
   isDeciding?: boolean;
-  /** The results that the other replicas have not got yet, and those that the log has not. */
+  /** The hashes of the function's results that have yet to go to the other replicas, and to the WAL. */
   forPeers: Results | undefined;
   forLog: Results | undefined;
-  /** The last message; and in a shard the last positions, each before its key. */
+  /**
+   * Hints at where two states differ: the last small message, and in a shard the latest positions, each followed by its
+   * key.
+   */
   message: unknown;
   keys: (number | string)[] | undefined;
-  /** What the member has to do before its first message from this time on. */
+  /**
+   * A scheduled comparison. The member calls `run` before it applies the first message with this time or a later one.
+   */
   stop: { readonly time: number; run(): void } | undefined;
-  /** The position and time of the log's last sample, and whether a timer waits to take the next. */
+  /** The position and time of the last sample in the WAL, and whether a timer waits to take the next. */
   sampledAt = 0;
   sampledTime = 0;
   isLogDue = false;
-  /** By the node of the other replica. `isNewer`: this process has started later. */
+  /**
+   * The differences found, by the node of the other replica. `isNewer`: this process has started later than that one.
+   */
   differences?: Map<string, { readonly why: string; readonly isNewer: boolean }>;
-  /** Each repair's multicast, the node whose state counts, and at its end those whose states do not, or why it failed. */
+  /**
+   * An operator's repairs, by the id of their multicast. `keep` is the node whose state wins. `end` lists the nodes
+   * whose states are replaced, or says why the repair has failed.
+   */
   repairs?: {
     readonly id: string;
     readonly position: number;
@@ -176,7 +197,7 @@ export class Comparing {
   }[];
 }
 
-/** What each member has said about one thing, oldest member first; undefined for members that have said nothing yet. */
+/** The members' answers in one poll, oldest member first; undefined for those that have not answered yet. */
 export type MemberPoll<Said> = Map<string, Said | undefined>;
 
 /** What a member did with a multicast that another one left out. `not there` means that the member joined the group later. */
@@ -191,7 +212,7 @@ export interface SaidVerdict {
   readonly isFifo: boolean;
 }
 
-/** Multicasts that some member left out, by id. */
+/** The multicasts that some member has *left out*, because it could not decode them or its function threw. By id. */
 export class Omissions {
   /** The multicasts that this member left out, and why. */
   readonly leftOut = new Map<string, 'unreadable' | 'thrown'>();
@@ -199,7 +220,7 @@ export class Omissions {
   readonly toTell = new Map<string, SaidVerdict>();
   /** True while a message with verdicts is under way. The next one waits for it. */
   isTelling = false;
-  /** Each with the view in which its multicast was delivered. */
+  /** The members' verdicts on each such multicast, with the view in which it was delivered. */
   readonly polls = new Map<string, MemberPoll<OmissionVerdict> & { readonly view: number }>();
   /** The last FIFO multicast from each sender that this member has handled, by the sender's rank in the view. */
   fifoDone: number[] = [];
@@ -209,7 +230,7 @@ export class Omissions {
   readonly viewsApplied: string[] = [];
 }
 
-/** The start of a membership, when no multicast has been left out. The member sees all multicasts from the view `since` on. */
+/** Resets the omissions at the start of a membership. The member sees all multicasts from the view `since` on. */
 export function clearOmissions(comparing: Comparing, since: number): void {
   comparing.since = since;
   comparing.omissions = undefined;

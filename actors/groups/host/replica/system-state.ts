@@ -3,7 +3,8 @@
  * `ctx.send`, and the counters by which a target applies each send once. member/composing/ changes it, at the same
  * points of the order in every replica. Transfers, snapshots and digests include it.
  *
- * A group has none until it first uses one of these calls, or gets a send.
+ * A *send* is a message of `ctx.send`, from a *source* group to a *target* group. A group has no system state until it
+ * first uses one of these calls, or gets a send.
  */
 import type { ViewInfo } from '../../../../lib/events.js';
 import { backlogBytesHigh, backlogHigh } from '../../../../lib/limits.js';
@@ -17,32 +18,44 @@ export class SystemState {
   /** The last view that this state has seen. */
   view: ViewPlace;
   /**
-   * Names the unbroken run of views in which sends are numbered now. A state that goes on after a break may lack sends
-   * that a target has, so it must not use their numbers again.
+   * Names the unbroken run of views in which sends are numbered now. After a break, such as a restart from disk, the
+   * state may lack sends that a target has received. A new epoch keeps their numbers from being used again.
    */
   epoch: string;
   /** The number of the last send of this epoch, by target. */
   readonly numbers = new Map<string, number>();
   /** The unconfirmed sends by target, the oldest epoch first. No log is empty. */
   readonly outboxes = new Map<string, SendLog[]>();
-  /** Set during the hold of a restored copy: the sends from the backup, which count towards no limit. */
+  /**
+   * The sends from a restored backup, until an operator releases them: see member/composing/hold.ts. They count towards
+   * no limit.
+   */
   held: Map<string, SendLog[]> | undefined;
-  /** The version in which the hold has found the state without a `deadline`. An upgrade may make one of old data. */
+  /**
+   * The version in which the state had no `deadline` when that hold began. An upgrade may derive a deadline from old
+   * data.
+   */
   idleVersion: number | undefined;
   /** The number of all unconfirmed sends, and the sum of their logs' weights. */
   unconfirmed = 0;
   unconfirmedWeight = 0;
-  /** By target: the sends of ancestors that must arrive before this group's (rule M14). No list is empty. */
+  /**
+   * By target: the sends that a parent group made before a split, and that must arrive before this group's (rule M14).
+   * No list is empty.
+   */
   readonly precedents = new Map<string, Precedent[]>();
-  /** The number of addresses for which the group takes sends: its name, and the shards behind that (rule M13). */
+  /** The number of consecutive shards for which the group takes sends; 1 for any other group (rule M13). */
   width = 1;
-  /** The shares of the outbox from before a split, while its sends are too many for the present width; else 0 (rule M14). */
+  /**
+   * After a split: the former factor for the outbox's limits, while the unconfirmed sends exceed the new limits; else 0
+   * (rule M14).
+   */
   keptShares = 0;
-  /** By {@link counterKey}, the latest epoch last. */
+  /** The counters that deduplicate incoming sends, by {@link counterKey}. The latest epoch comes last. */
   readonly counters = new Map<string, Counter[]>();
   /** The last batch that each member has begun to multicast, by the member's id. */
   readonly cursors = new Map<string, BatchCursor>();
-  /** Set with its first record in a trace. It is this copy's own, and not replicated. */
+  /** Set when this system state first appears in a trace. It is not replicated. */
   traced: TracedCopy | undefined;
 
   /** A system state that begins in this view. */
@@ -52,7 +65,7 @@ export class SystemState {
   }
 }
 
-/** The epoch of held sends that get an epoch only at their release. */
+/** The placeholder for the epoch of sends from a backup, which get their real epoch when they are released. */
 export const unnumbered = '';
 
 /** The name of a system state in the trace, and the number of its records. It keeps both in a new incarnation. */
@@ -61,7 +74,7 @@ export interface TracedCopy {
   records: number;
 }
 
-/** Identifies a view among those of all lineages of the domain. */
+/** Identifies a view uniquely, even across bootstraps of the domain. */
 export interface ViewPlace {
   readonly domain: string;
   readonly groupId: number;
@@ -71,7 +84,7 @@ export interface ViewPlace {
 /** What a target has received from one epoch of a source, for one shard. */
 export interface Counter {
   readonly source: string;
-  /** The shard is so far behind the group's first. */
+  /** The shard's offset from the group's first shard. */
   readonly part: number;
   readonly epoch: string;
   readonly isDurable: boolean;
@@ -79,7 +92,9 @@ export interface Counter {
   last: number;
   /** The group's time at the last batch. */
   time: number;
-  /** Where the sends came from, oldest first. Digests leave them out, since an old snapshot has none. */
+  /**
+   * The source's views from which the sends came, oldest first. Digests leave them out, since an old snapshot has none.
+   */
   readonly spans: Span[];
   /** True for an epoch from the backup of a restored copy. Its sends may come after any number of later epochs. */
   isOfBackup?: boolean;
@@ -95,7 +110,7 @@ export function addCounter({ counters }: SystemState, counter: Counter): void {
   counters.getOrInsertComputed(counterKey(counter), () => []).push(counter);
 }
 
-/** Ends the batches of which a counter is gone, so that the rest of their sends do not count. */
+/** Drops the cursors whose counters were removed, so that the remaining sends of their batches are ignored. */
 export function dropStaleCursors({ counters, cursors }: SystemState): void {
   const isStale = ({ counter }: BatchCursor): boolean => !counters.get(counterKey(counter))?.includes(counter);
   for (const [id, cursor] of cursors) if (chainOf(cursor).some(isStale)) cursors.delete(id);
@@ -108,18 +123,23 @@ export function chainOf(first: BatchCursor | undefined): BatchCursor[] {
   return chain;
 }
 
-/** Makes the group's sends to a target wait for one of an ancestor. */
+/** Makes the group's sends to a target wait for a send that a parent group made before a split. */
 export function addPrecedent({ precedents }: SystemState, precedent: Precedent): void {
   precedents.getOrInsertComputed(precedent[0], () => []).push(precedent);
 }
 
-/** The sends from `first` on came with this origin in their header. See member/composing/forks.ts. */
+/**
+ * The sends from `first` on came from the source's view `origin`, as their header said. See member/composing/forks.ts.
+ */
 export type Span = readonly [origin: number | string, first: number, checksums: number[]];
 
-/** Gives the multicasts of a batch the numbers of their sends. */
+/**
+ * A target's member multicasts a batch of sends one by one. This maps the numbers of the multicasts to those of the
+ * sends.
+ */
 export interface BatchCursor {
   readonly counter: Counter;
-  /** Add this to a multicast's number. */
+  /** A multicast's number plus this offset is the number of its send. */
   readonly offset: number;
   /** The number of the multicast that closes the batch, or with which the next section begins. */
   readonly closing: number;
@@ -138,7 +158,7 @@ export class FailedMessages {
   /** By id, the oldest first. */
   readonly messages = new Map<string, FailedMessage>();
   bytes = 0;
-  /** The number of those for which there was no room. */
+  /** The number of failed messages that were dropped for lack of room. */
   dropped = 0;
 }
 
@@ -153,7 +173,7 @@ export function isSource(systemState: SystemState | undefined): boolean {
   return systemState !== undefined && systemState.numbers.size + systemState.unconfirmed > 0;
 }
 
-/** More shards add nothing to a group's outbox, which travels whole to each new member. */
+/** The outbox's limits grow with at most so many shards, since each state transfer includes the whole outbox. */
 const outboxSharesMax = 16;
 
 /** The factor for all limits of the outbox: each shard of a group brings its share. */
@@ -181,8 +201,9 @@ export function epochAt({ domain, groupId, id }: ViewPlace): string {
 }
 
 /**
- * Takes a view, before `onView` does. The ids of a group's views have gaps, and `previous` is each member's own. So a
- * break shows in a view whose members are all new, as when a durable group resumes, or by {@link noteBreak}.
+ * Notes a new view, before `onView` runs, and begins an epoch if the group's history has a break. View ids cannot show
+ * a break, since they have gaps anyway. It shows in a view whose members are all new, as when a durable group restarts,
+ * or by {@link noteBreak}.
  */
 export function followView(systemState: SystemState, { domain, groupId, id, members, joined }: ViewInfo): void {
   const last = systemState.view;

@@ -5,7 +5,7 @@
  */
 import type { PendingSends, PendingTimers } from '../../types/domain.js';
 
-/** A report lists so many targets, and so many characters of a text. */
+/** The most targets in a report, and the most characters in a text. */
 export const targetsMax = 20;
 const charsMax = 255;
 
@@ -16,7 +16,7 @@ export interface PendingReport {
   readonly sends: readonly PendingSends[];
   /** The number of targets that are left out. */
   readonly targetsOmitted: number;
-  /** True at the oldest member, which knows best what holds the sends up. */
+  /** True at the oldest member, which transmits the sends and so knows best what delays them. */
   readonly isRelay: boolean;
 }
 

@@ -3,7 +3,7 @@ import { type PendingReport, targetsMax } from './pending-report.js';
 import type { Host } from '../host.js';
 import { foldedAt } from '../shards/shard-owners.js';
 
-/** One report for several. The node that has the reports also counts shards as one target. */
+/** Merges reports. With `host`, all shards of the same actors count as one target. */
 export function sumOfReports(reports: readonly PendingReport[], host?: Host): PendingReport {
   const timers = reports.flatMap((each) => each.timers ?? []);
   const allSends = reports.flatMap((each) => each.sends);

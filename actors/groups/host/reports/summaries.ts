@@ -1,5 +1,5 @@
 /**
- * Calls the prop `summary`, and carries its tables to observers.
+ * Calls the prop `summary`, and carries its tables to observers: processes that watch a domain without joining it.
  *
  * A summary is a part of the state. So an observer gets it only if it could get the state by joining the group. No
  * summary harms its member, whatever the user's function does.
@@ -25,7 +25,10 @@ const rowsMax = 20;
 /** With the default number of shards, all groups of a type have a row. */
 const groupRowsMax = 64;
 const charsMax = 80;
-/** A placement may have a thousand members with the same tables. So many of them tell an observer. */
+/**
+ * The group that places shards may have a thousand members with the same tables. Only so many report them to an
+ * observer.
+ */
 const tellersMax = 8;
 
 /** The tables of a member; none while it has no state. If the user's function fails, one table says why. */
@@ -40,7 +43,10 @@ export function summaryOf(member: LocalMember): readonly ShownTable[] {
   }
 }
 
-/** For the placement of packed actors: a table of their groups, whose title is their state in one line. */
+/**
+ * For sharded actors whose groups hold several shards: a table of the groups, with their status in one line as its
+ * title.
+ */
 export function overviewOf(member: LocalMember): ShownTable | undefined {
   const { sharded } = member;
   const title = sharded?.isPacked() && sharded.line();
@@ -85,7 +91,10 @@ export function writeSummaries(
   return entries.length === 0 ? '' : `[${entries.join()}]`;
 }
 
-/** The reports by group. Shards have one together, with those of which this node is the oldest member. */
+/**
+ * The reports by group. The shards of the same actors share one, which covers those whose oldest member is on this
+ * node.
+ */
 function* reportsFor(
   host: Host,
   observerIdentity: ObserverIdentity,

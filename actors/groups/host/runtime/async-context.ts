@@ -14,10 +14,16 @@ interface DenoCore {
   setAsyncContext?(context: unknown): void;
 }
 
-/** The properties that Node.js needs on a resource. Any other holds values of the context in which that was made. */
+/**
+ * The properties that Node.js needs on a resource. All others hold values of the context in which the resource was
+ * made.
+ */
 const ownOfResource = /^(async_id_symbol|trigger_async_id_symbol|destroyed)$/;
 
-/** A program may first import the library during a request. Only Bun loads modules in an empty context by itself. */
+/**
+ * Creates a context without values, even if the library is first imported during a request. Only Bun loads modules in
+ * an empty context by itself.
+ */
 function emptyScope(): Scope {
   const deno = Reflect.get(globalThis, 'Deno') as ({ internal: symbol } & Record<symbol, unknown>) | undefined;
   const { core } = (deno?.[deno.internal] ?? {}) as { core?: DenoCore };
@@ -32,7 +38,7 @@ function emptyScope(): Scope {
 
 const root = emptyScope();
 
-/** Calls `action` in a new async context, which has no request's `AsyncLocalStorage` values, and no domain. */
+/** Calls `action` in a new async context, which has no request's `AsyncLocalStorage` values, and no `node:domain`. */
 export function inEmptyContext<T>(action: () => T): T {
   // `enterWith` writes to the running resource, so each action gets its own
   return root.runInAsyncScope(() => outsideDomain(() => new Scope('nact-groups').runInAsyncScope(action)));

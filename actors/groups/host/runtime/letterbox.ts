@@ -1,13 +1,14 @@
 /**
- * A *letterbox* is a listening socket in which the kernel keeps short letters for a process that does not run.
+ * A *letterbox* is a listening socket in which the kernel buffers short messages, *letters*, for a process that is
+ * stopped. Nodes use it to tell a stalled node of their machine that they exclude it.
  *
  * The kernel accepts a connection and its bytes while the process is stopped, and keeps them when the writer dies. The
  * socket has no file: on Linux its name is abstract, and elsewhere it is a TCP port on the loopback interface. So no
  * temporary directory matters, and no cleaner can remove it.
  *
- * Any user can connect. But a letter counts only if it begins with the secret in the letterbox's address, which the nodes
- * of a domain tell only each other. Nobody but the owner can take a letter out. Another user can fill the socket's
- * backlog while its owner is stopped. A writer then learns that it has failed.
+ * Any user can connect. But a letter counts only if it begins with the secret in the letterbox's address, which the
+ * nodes of a domain tell only each other. Nobody but the owner can take a letter out. Another user can fill the
+ * socket's backlog while its owner is stopped. A writer then learns that it has failed.
  */
 import { hash, randomBytes, timingSafeEqual } from 'node:crypto';
 import { once } from 'node:events';
@@ -41,7 +42,7 @@ export async function openLetterbox(
     if (connections.size > connectionsMax) {
       const [oldest] = connections;
       connections.delete(oldest!);
-      // after the event loop has read what it holds
+      // deferred, so that a letter that it has already received is still read
       setImmediate(() => oldest!.destroy());
     }
     readLetter(socket.unref(), secret, take);

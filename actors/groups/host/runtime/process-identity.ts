@@ -18,7 +18,7 @@ export function ownProcess(): string {
     const stat = statOf(process.pid);
     if (stat !== undefined) return `${whereabouts()} ${process.pid} ${stat.started}`;
   } catch {
-    // the bare id has to do
+    // falls back to the bare process id
   }
   return `${bareIdMark}${process.pid}`;
 }

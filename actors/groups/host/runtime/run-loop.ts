@@ -28,8 +28,8 @@ export interface Scheduler {
 const resolved = Promise.resolve();
 
 /**
- * Calls `run` when the running callback has returned, and the promise handlers that it has set off. So their multicasts
- * share a frame, and code that subscribes after an `await` misses no event.
+ * Calls `run` when the running callback has returned, and the promise handlers that it has set off. So all their
+ * multicasts share a packet, and code that subscribes after an `await` misses no event.
  */
 export function afterCallback(run: () => void): void {
   void resolved.then(() => process.nextTick(run));
@@ -108,7 +108,7 @@ export class RunLoop<Task> {
     return this.#isIdle;
   }
 
-  /** True if a member waits for its share of a turn. */
+  /** True if a member waits for its time slice. */
   get hasBacklog(): boolean {
     return this.#runnable.length > 0;
   }
@@ -126,7 +126,7 @@ export class RunLoop<Task> {
     this.#isIdle = false;
   }
 
-  /** Gives a member a share of the running turn, or of a later one. */
+  /** Queues a member for a time slice, in the running turn or a later one. */
   enqueue(task: Task): void {
     this.#runnable.push(task);
     this.#start();

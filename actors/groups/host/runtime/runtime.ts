@@ -1,9 +1,9 @@
 /**
- * The scheduler, clocks, timers, random numbers and files of a node. They normally come from the system. In the test kit they come from a virtual clock and a
- * seed.
+ * The scheduler, clocks, timers, random numbers and files of a node. They normally come from the system. In the test
+ * kit they come from a virtual clock and a seed.
  *
- * All code of a node uses this interface, with two exceptions: the limits of its log, and
- * nact's own timers (for `shutdownAfter`, and for a `query` within one system).
+ * A node's timers all go through this interface, except for the poll of a key file and nact's own timers (for
+ * `shutdownAfter`, and for a `query` within one system).
  */
 import { randomInt } from 'node:crypto';
 import { statSync } from 'node:fs';

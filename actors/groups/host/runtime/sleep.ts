@@ -1,6 +1,6 @@
 /** Promises for the timers of a node. Unlike those of `node:timers/promises`, they follow the test kit's virtual time. */
 
-/** What has timers, such as a node's runtime or its environment. */
+/** A source of timers, such as a node's runtime or its environment. */
 interface Timers {
   after(millis: number, run: () => void, kind?: 'background'): unknown;
 }

@@ -1,6 +1,6 @@
 /**
- * Guards the process against a user's function that must not be async, but is. Whoever calls it refuses the promise, and
- * nobody awaits that. So its rejection would end the process.
+ * Guards the process against a user's function that must not be async, but is. The caller refuses the promise and does
+ * not await it, so an unhandled rejection would end the process.
  */
 import { types } from 'node:util';
 
@@ -10,12 +10,15 @@ export function unawaited<Result>(result: Result): Result {
   return result;
 }
 
-/** Guards all calls of an option's function. Use it where the option comes in, unless the function's text matters. */
+/**
+ * Wraps a user's function in {@link unawaited}. Use it where the option is read, unless the function's source text is
+ * needed.
+ */
 export function synchronous<Argument, Result>(
   f: ((argument: Argument) => Result) | undefined,
 ): ((argument: Argument) => Result) | undefined {
   if (!f) return f;
-  // a prop that is written as a method may use its siblings
+  // a prop that is written as a method may reach the other props through `this`
   return function (this: unknown, argument) {
     return unawaited(f.call(this, argument));
   };

@@ -1,4 +1,7 @@
-/** Finds the types whose shards are on disk, although no process spawns them. A renamed type looks like that. */
+/**
+ * Warns of the types of objects whose shards are on disk, although no process spawns them. A renamed type looks like
+ * that.
+ */
 import { placedShard, storedShard } from '../../../../lib/membership/shards.js';
 import type { Config } from '../../../../lib/membership/configuration.js';
 import { ownerOfGroup, shardAt } from '../../../../lib/shard-names.js';
@@ -7,16 +10,16 @@ import type { Host } from '../host.js';
 /** A program gets so many milliseconds for its spawns. */
 const graceMillis = 5000;
 
-/** What a node has found at its last look. It is an extension of the node. */
+/** The result of a node's last check. It is an extension of the node. */
 class Findings {
   missing: string[] = [];
-  /** What two looks in a row have missed. The log has told of it. */
+  /** The warnings that two checks in a row have produced, and that are logged. */
   reported: string[] = [];
-  /** True while a timer waits for the next look. */
+  /** True while a timer waits for the next check. */
   isDue = false;
 }
 
-/** The names of the stored types without a placement, by the entries of a ledger. */
+/** The types that are in the ledger, the record of durable groups, and that no node of the domain has spawned. */
 export function unplacedIn(entries: ReadonlySet<string>, groups: Config['groups'] | undefined): string[] {
   const firsts = [...entries].filter((group) => shardAt(group) === 0 && !placedShard(groups, group));
   return firsts.flatMap((group) => storedShard(entries, group)?.name ?? []);
@@ -29,20 +32,17 @@ export function unspawnedText(name: string): string {
   return `'${name}' is stored, but no process spawns it: ${remedy}`;
 }
 
-/** A program that is refused does spawn its type, so it gets no advice to delete that. */
-function unspawnedNow({
-  incarnation,
-  domain,
-  members: {
-    incidents: { refusals },
-  },
-}: Host): string[] {
+/**
+ * The warnings that apply now. A type whose spawn was refused here gets none, since the program still wants its data.
+ */
+function unspawnedNow({ incarnation, domain, members }: Host): string[] {
+  const { refusals } = members.incidents;
   const entries = [...(incarnation.core?.membership.ledger.groupRecords.keys() ?? [])];
   const unrefused = new Set(entries.filter((entry) => !refusals.has(ownerOfGroup(entry))));
   return unplacedIn(unrefused, domain.value?.groups).map(unspawnedText);
 }
 
-/** Call it after each change of the domain. It logs a type that two looks in a row have missed. */
+/** Call it after each change of the domain. It logs a type that two checks in a row have found unspawned. */
 export function watchUnspawned(host: Host): void {
   const found = host.extensions.get(Findings);
   if (found.isDue || !host.disk || !host.incarnation.core?.membership.ledger.groupRecords.size) return;

@@ -1,6 +1,6 @@
 /**
- * Measures for how long a node's actors pause for their checkpoints (rule CP6), so that `explain`, the log and errors
- * can name that cause. All times are in milliseconds, by the monotonic clock.
+ * Measures for how long a node's actors are throttled until a checkpoint has written their changes to disk (rule CP6),
+ * so that `explain`, the log and errors can name that cause. All times are in milliseconds, by the monotonic clock.
  */
 
 /** Pauses are summed up in steps of this length, and kept for so long. */

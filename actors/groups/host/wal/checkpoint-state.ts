@@ -1,17 +1,22 @@
-/** What the WAL of a group with stored rows remembers of its checkpoints: see member/compaction/checkpoints.ts. */
+/**
+ * The checkpoint state of a group with stored rows: see member/compaction/checkpoints.ts.
+ *
+ * A *tablet* has the rows of one shard: a *volume* in the store on disk, and the later changes in memory. A
+ * *checkpoint* writes these changes to a snapshot in the WAL, and then *flushes* them to the volumes.
+ */
 import type { TabletData } from '../../../storage/store/tablet-types.js';
 import type { Timer } from '../runtime/runtime.js';
 
-/** The changes that a snapshot has, and that volumes are still to get. */
+/** The changes that are in a snapshot, and have yet to be flushed to the volumes. */
 export interface Capture {
   /** The log with that snapshot, and its position. */
   readonly log: object;
   readonly position: number;
-  /** By the tablet's live data. */
+  /** The snapshot's copy of each tablet, by the live tablet. */
   readonly tablets: Map<TabletData, TabletData>;
 }
 
-/** It exists from the moment at which the member has a stored state. */
+/** The progress of one member's checkpoints. It exists once the member has a state with stored rows. */
 export class CheckpointState {
   /** True if a snapshot is to begin as soon as it can, and if the next one is to be flushed. */
   wantsSnapshot = false;
@@ -19,19 +24,25 @@ export class CheckpointState {
   capture: Capture | undefined;
   isEncoding = false;
   isFlushing = false;
-  /** The changes with which the state has come, as at a conversion, until they are flushed. They slow no writer. */
+  /**
+   * The bytes of changes that came with the state, as after a conversion, until they are flushed. They do not count
+   * towards throttling.
+   */
   inheritedBytes = Infinity;
-  /** True while the node has too many changes, and this group its share of them. */
+  /**
+   * True while the group is throttled: the node has too many unflushed changes, and this group has a large share of
+   * them.
+   */
   isSlowed = false;
   /** True while the changes take the node's whole cache. */
   isFull = false;
   /** True while a flush copies a volume, which takes long. */
   isCloning = false;
-  /** Since when a flush has waited for others that need its volumes. */
+  /** Since when a flush has waited for other users of its volumes to release them. */
   sharedSince = Infinity;
-  /** True if the log's snapshot has changes that the volumes have too, or should get. */
+  /** True if the WAL's snapshot holds changes that are flushed or should be, so that another checkpoint is due. */
   isLogStale = false;
-  /** The log that was current at the last review. */
+  /** The log file that was current when the member last checked whether a checkpoint is due. */
   reviewed: object | undefined;
   /** The tablets that the node's cache counts for this member. */
   counted: readonly TabletData[] = [];

@@ -1,10 +1,10 @@
 /**
- * Tells a store that hangs from one that is busy. Its calls also wait for each other, for compactions and for the
- * engine's share of a core. It can have much time, since the logs beside it notice a disk that hangs as a whole.
+ * A watchdog that tells a hung store from a busy one. A store's calls may be slow because they wait for each other, for
+ * compactions and for CPU time. So the timeout is long: the watch on the WALs notices sooner if the whole disk hangs.
  */
 import type { Runtime } from '../runtime/runtime.js';
 
-/** A store hangs after so many looks without progress. */
+/** A store counts as hung after so many checks without progress. */
 const idleLooksMax = 10;
 const lookMillis = 1000;
 

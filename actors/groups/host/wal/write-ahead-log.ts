@@ -1,5 +1,5 @@
 /**
- * The WAL: the write-ahead log of a durable member during one membership in its group (see membership.ts).
+ * The WAL: the write-ahead log of a durable member during one *membership*, its unbroken time in its group.
  *
  * A log file holds a snapshot, and the views and messages after it. One file is the *current* log. Beside it there may
  * be a *draft*, which is *published* and replaces it once it holds a whole state. Views and messages go into both, so
@@ -36,7 +36,7 @@ export interface Disk {
   readonly scans: Scan[];
   /** The end of the last sweep for the logs of deleted groups. One runs at a time: see member/durable/dead-logs.ts. */
   lastSweep: Promise<unknown>;
-  /** The directory's lock, while the node bootstraps a domain and has not written that yet. */
+  /** The directory's lock, while the node bootstraps a domain and has not written its votes yet. */
   directoryClaim?: FileLock | undefined;
 }
 
@@ -54,9 +54,9 @@ export interface OldLog {
   readonly found: FoundLog;
   readonly cursor: Cursor;
   readonly damage?: Error;
-  /** The version of its snapshot, and those of its switches. */
+  /** The version of its snapshot, and the versions to which its messages switch. */
   readonly versions: readonly number[];
-  /** The bodies of its records of progress: see member/durable/replay-check.ts. */
+  /** The hashes of the function's results, from its `progress` records: see member/durable/replay-check.ts. */
   readonly results: string[];
 }
 
@@ -72,7 +72,7 @@ export interface OpenLog extends Pick<OldLog, 'results'> {
 class Stall {
   /** When it last told the others that its disk stalls. */
   toldAt = -Infinity;
-  /** When another member first said during this stall that its own disk is quick. */
+  /** When another member first reported during this stall that its own disk responds. */
   answeredAt = -Infinity;
   /** The view of the current log at that time. */
   answeredIn: number | undefined;
@@ -111,29 +111,35 @@ export class WriteAheadLog {
   /** The log that a restart would read; undefined until the first draft is published. */
   current: OpenLog | undefined;
   draft: OpenLog | undefined;
-  /** Set while a donor sends what an old log lacks. */
+  /** Set during an incremental state transfer, in which a donor sends only the records that an old log lacks. */
   suffix: { readonly decoder: SnapshotDecoder; readonly values: unknown[] } | undefined;
-  /** Set while a donor sends a state whose rows the member pulls, with the chunks since the offer. */
+  /**
+   * Set during a state transfer in which the member pulls the stored rows separately. `chunks` counts the chunks since
+   * the donor's offer.
+   */
   borrowed: { readonly rows: Borrowing; chunks: number } | undefined;
   /** What this membership has to do with its first view: take the first snapshot, or publish a log that it continues. */
   atFirstView: 'snapshot' | 'publish' | undefined;
   /** The log takes no snapshot before it has this many messages, because the last snapshot has failed. */
   snapshotFrom = 0;
-  /** By default the log takes no snapshot for the number of its messages before this time. */
+  /** Before this time, the number of messages triggers no snapshot, unless the user has set `snapshotEvery`. */
   snapshotAfter = 0;
-  /** The log is not compared with the node's other logs before its messages have so many bytes. */
+  /** The log's size is next compared with that of the node's other logs when its messages have so many bytes. */
   weighFrom = 0;
   checkpoints: CheckpointState | undefined;
-  /** When the first survey began, and the incarnations whose logs it has left to other processes (rule CP7). */
+  /**
+   * When the first search for old logs began, and the incarnations whose logs it has left for other processes to take
+   * over (rule CP7).
+   */
   surveyedAt = Infinity;
   readonly spared = new Set<number>();
   /** Ends when the last snapshot that was begun is published or has failed. Never rejects. */
   snapshotting: Promise<void> | undefined;
   /** The last position that all members have on disk. */
   durable = 0;
-  /** Positions at which the function threw, and which the log does not name yet. */
+  /** Positions at which the function threw, and which are not written yet. */
   readonly thrown: number[] = [];
-  /** The same for the function's results, a line each. */
+  /** The hashes of the function's results that are not written yet, a line each. */
   readonly results: string[] = [];
   readonly stall = new Stall();
   isSurveying = false;
@@ -204,14 +210,16 @@ export class WriteAheadLog {
     this.#isDraftWhole = false;
   }
 
-  /** The draft holds a whole state and a view of this membership. The next sync makes it the current log. */
+  /**
+   * Call it when the draft holds a whole state and a view of this membership. The next sync makes it the current log.
+   */
   publish(draft: OpenLog | undefined): void {
     if (this.isOver || draft !== this.draft) return;
     this.#isDraftWhole = true;
     this.#syncSoon();
   }
 
-  /** Appends a view or messages. The core counts `bytes` as not synced until the listener hears of them. */
+  /** Appends a view or messages. The core counts `bytes` as not synced until `synced` of the listener reports them. */
   write(record: LogRecord, bytes = 0): void {
     if (this.current) append(this.current, record);
     if (this.draft) append(this.draft, record);
@@ -219,7 +227,7 @@ export class WriteAheadLog {
     this.#syncSoon();
   }
 
-  /** Writes the results that no sync has taken along. Even without a sync, they then outlive a killed process. */
+  /** Writes the pending {@link results}. Even without an fsync, they then survive a kill of the process. */
   writeResults(isToSync: boolean): void {
     const { current, results } = this;
     if (this.isOver) return;
