@@ -15,12 +15,12 @@ import {
 import { holdersOf } from '../../../lib/membership/roster.js';
 import { isPartitionable } from '../../../lib/membership/group-modes.js';
 import { type Config, type GroupSettings, membershipIn } from '../../../lib/membership/configuration.js';
+import { isShardMark } from '../../../lib/membership/shards.js';
 import { sleep } from '../host/runtime/sleep.js';
 import { type Host, tell } from '../host/host.js';
 import { deletionOf, sweepLogs } from '../member/durable/dead-logs.js';
 import { beginLeave } from '../member/lifecycle/lifecycle.js';
 import { RequestFailed } from './requests.js';
-import { isShardMark } from '../../../lib/membership/shards.js';
 import { Deletions } from './deletions.js';
 
 const markerSettings: GroupSettings = { kind: 'plain', order: 'fifo', codec: 'none' };

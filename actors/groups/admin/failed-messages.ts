@@ -1,17 +1,20 @@
-/** Lets an operator see, retry and remove failed messages (a dead-letter queue: see member/composing/failed-messages.ts). */
+/**
+ * Lets an operator see, retry and remove failed messages, a group's dead-letter queue: see
+ * member/composing/failed-messages.ts.
+ */
 import { isSettled } from '../../../lib/member-phase.js';
 import { retrySource } from '../../../lib/trace/format.js';
 import { bodyOf, internal, kindOf, kindOpen, kindSent } from '../../storage/codec/internal.js';
 import { packHeader, prefixBytes } from '../../storage/codec/send-batch.js';
 import { messageAt } from '../../storage/codec/trace-context.js';
 import { encodeValue } from '../../storage/codec/values.js';
+import { OwnReceipt } from '../queues/own-receipt.js';
 import type { FailedMessage } from '../host/replica/system-state.js';
 import type { Host } from '../host/host.js';
 import type { LocalMember } from '../host/local-member.js';
 import { type Failure, isFenced, type LayerBacklog } from '../host/node-parts/shard-route.js';
 import { whyHeld } from '../messages/backpressure.js';
 import { checkLength, checkReady, sendInMembership } from '../messages/sending.js';
-import { OwnReceipt } from '../queues/own-receipt.js';
 import { type AdminActions, type FailedRow, RequestFailed } from './requests.js';
 
 /** A page of the list is full at about this size. */

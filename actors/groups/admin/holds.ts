@@ -4,11 +4,11 @@
  */
 import { isSettled } from '../../../lib/member-phase.js';
 import { internal, kindHold } from '../../storage/codec/internal.js';
+import { OwnReceipt } from '../queues/own-receipt.js';
 import type { LocalMember } from '../host/local-member.js';
 import { isFenced } from '../host/node-parts/shard-route.js';
-import { isHeld } from '../member/composing/hold.js';
 import { checkReady, sendInMembership } from '../messages/sending.js';
-import { OwnReceipt } from '../queues/own-receipt.js';
+import { isHeld } from '../member/composing/hold.js';
 import { RequestFailed } from './requests.js';
 
 /** True if the member's group is held. Throws {@link RequestFailed} if this member cannot tell. */

@@ -4,8 +4,8 @@ import { kindRepair } from '../../storage/codec/internal.js';
 import { sleep } from '../host/runtime/sleep.js';
 import type { LocalMember } from '../host/local-member.js';
 import { checkReady, sendInternal } from '../messages/sending.js';
-import { RequestFailed } from './requests.js';
 import { repairMillisMax } from '../member/repairing/digests.js';
+import { RequestFailed } from './requests.js';
 
 const pollMillis = 20;
 

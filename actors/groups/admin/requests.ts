@@ -4,13 +4,13 @@
  * Users' values travel encoded, so that each may be as large and as deep as a message: see `values.ts`. Times are in
  * milliseconds since 1970.
  */
-import type { CensusReport } from './census.js';
 import type { NodeId } from '../../../lib/ids.js';
-import type { ImportBatch, ImportCheck, ObjectPage, PageQuery, PartOutcome, PlainRow } from './object-records.js';
+import type { Summary } from '../../storage/store/volume.js';
 import type { GroupOfShards } from '../types/domain.js';
 import type { Versions } from '../types/versions.js';
 import type { ShardCounts, ShardStatus } from '../host/member-parts/sharded-status.js';
-import type { Summary } from '../../storage/store/volume.js';
+import type { CensusReport } from './census.js';
+import type { ImportBatch, ImportCheck, ObjectPage, PageQuery, PartOutcome, PlainRow } from './object-records.js';
 import type { BrowsingActions } from './browsing.js';
 import type { Troubles } from './troubles.js';
 

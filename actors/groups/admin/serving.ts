@@ -3,10 +3,10 @@ import { inspect } from 'node:util';
 import { spellMarks } from '../../../lib/direction-marks.js';
 import type { ObserverIdentity } from '../../../lib/state/options.js';
 import { decodeValue, encodeValue } from '../../storage/codec/values.js';
+import type { OperatorAction } from '../types/operating.js';
+import { InvalidOption, MulticastFailed } from '../errors/errors.js';
 import { mayEnter, objectionToOperator } from '../host/callbacks/authorizing.js';
 import type { Host } from '../host/host.js';
-import { InvalidOption, MulticastFailed } from '../errors/errors.js';
-import type { OperatorAction } from '../types/operating.js';
 import { type Action, type AdminActions, type AdminAnswer, type AdminRequest, RequestFailed } from './requests.js';
 
 /** `authorize` must also grant the simpler actions that show or do the same. It may refuse those by their names. */

@@ -2,8 +2,8 @@
  * What is wrong with sharded actors, as one node knows it. It has no user's data, since the inspector shows it without
  * its access token.
  */
-import type { ShardCounts } from '../host/member-parts/sharded-status.js';
 import type { PendingSends } from '../types/domain.js';
+import type { ShardCounts } from '../host/member-parts/sharded-status.js';
 
 /** The numbers of messages that keep failing, that have failed for good, and that wait for `hold release`. */
 export type StuckMessages = Readonly<Record<'failing' | 'failed' | 'held', number>>;

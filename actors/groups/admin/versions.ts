@@ -1,10 +1,10 @@
 /** Shows and switches versions, for a program or an operator. */
 import { isGone, isSettled } from '../../../lib/member-phase.js';
+import type { Versions } from '../types/versions.js';
+import { InvalidOption, NotAMember } from '../errors/errors.js';
 import { sleep } from '../host/runtime/sleep.js';
 import type { LocalMember } from '../host/local-member.js';
 import { Rollout } from '../member/versions/rollout.js';
-import { InvalidOption, NotAMember } from '../errors/errors.js';
-import type { Versions } from '../types/versions.js';
 
 /**
  * A switch polls its progress so often. It gives the other members so many polls to announce their versions, counted

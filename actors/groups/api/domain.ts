@@ -4,15 +4,15 @@ import { filter, map, type Observable } from 'rxjs';
 import { statistics } from '../../../lib/inspection/inspect.js';
 import { packetVersion } from '../../../lib/wire/packet.js';
 import type { Config } from '../../../lib/membership/configuration.js';
+import type { DomainGroup, DomainView, Leftover } from '../types/domain.js';
 import { claimsFrom } from '../host/options/claims.js';
 import type { Host } from '../host/host.js';
 import { checkedFlag, checkKeys, optional } from '../host/options/options.js';
 import { hostOf } from '../host/registry.js';
+import { RemoteCalls } from '../messages/remote-calls.js';
 import { domainKeys, type DomainKeys } from '../node/domain-keys.js';
 import { forceOn } from '../node/forcing.js';
 import { finishAndLeave, graceMillis } from '../node/finishing.js';
-import type { DomainGroup, DomainView, Leftover } from '../types/domain.js';
-import { RemoteCalls } from '../messages/remote-calls.js';
 
 /**
  * Resolves when the system is in its domain. Rejects if the system cannot join: with {@link DomainRefused}, or with the

@@ -1,8 +1,8 @@
 /** Lets code on top of groups answer operators. */
 import type { Ref } from 'nact';
+import type { OperatorAction } from '../types/operating.js';
 import { hostOf } from '../host/registry.js';
 import { offer } from '../admin/serving.js';
-import type { OperatorAction } from '../types/operating.js';
 
 /**
  * Lets operators ask this node for these actions, while it has a member of the group. The node asks `authorize` before

@@ -1,12 +1,12 @@
 /** What happens in a group, as observables. */
 import { type Observable, defer, distinctUntilChanged, filter, map, startWith } from 'rxjs';
 import type { GroupStatus } from '../../../lib/events.js';
-import { changesOf, eventsOf } from '../host/member-parts/observables.js';
-import { checkedFlag, checkKeys } from '../host/options/options.js';
-import { memberOf } from '../host/registry.js';
 import type { DeliveryEvent, GroupEvent } from '../types/group-events.js';
 import type { GroupRef } from '../types/group-ref.js';
 import type { View } from '../types/views.js';
+import { changesOf, eventsOf } from '../host/member-parts/observables.js';
+import { checkedFlag, checkKeys } from '../host/options/options.js';
+import { memberOf } from '../host/registry.js';
 
 /**
  * Everything that happens in the group at this member, in order. Completes when the member has left. With

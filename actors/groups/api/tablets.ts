@@ -1,7 +1,7 @@
 /** What objects get from their node beyond the public API: its cache of stored rows, and whether it has joined. */
 import type { Ref } from 'nact';
-import { hostOf } from '../host/registry.js';
 import type { TabletData, TabletRows } from '../../storage/store/tablet-types.js';
+import { hostOf } from '../host/registry.js';
 
 /** Opens tablets, the stored rows of shards, through the node's bounded cache. */
 export function tabletsOf(ref: Ref<never>): { open(data: TabletData): TabletRows } {

@@ -1,8 +1,8 @@
 /** `versions` and `switchVersion`: where a deploy stands, and the call that completes it. */
-import { memberOf } from '../host/registry.js';
-import { describeVersions, switchNow } from '../admin/versions.js';
 import type { GroupRef } from '../types/group-ref.js';
 import type { Versions } from '../types/versions.js';
+import { memberOf } from '../host/registry.js';
+import { describeVersions, switchNow } from '../admin/versions.js';
 
 /**
  * Tells which version of its function a replicated actor runs, or sharded actors do. It sends nothing.

@@ -8,12 +8,12 @@ import { faultOf, isLeaving, isSending, isSettled } from '../../../lib/member-ph
 import { foundingWait } from '../../../lib/membership/founding.js';
 import { haveWeight } from '../../../lib/membership/quorum.js';
 import { coreOf } from '../../../lib/state/node.js';
+import { InvalidOption } from '../errors/errors.js';
 import { followClock } from '../host/clock.js';
 import type { Host } from '../host/host.js';
 import type { LocalMember } from '../host/local-member.js';
 import { hostOf, memberBehind } from '../host/registry.js';
 import { stopObstaclesOf } from '../node/stop-obstacles.js';
-import { InvalidOption } from '../errors/errors.js';
 
 /**
  * Tells at once whether this node takes writes. It sends nothing and waits for nothing. For a rolling restart, ask

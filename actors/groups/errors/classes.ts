@@ -4,6 +4,10 @@
  * Invariant: only a list decides an error's class, never what this process has thrown or loaded. So a call gives the
  * same class wherever its method runs.
  */
+import { ExposedError } from '../../../transport/encryption/exposure.js';
+import { TransportError } from '../../../transport/errors.js';
+import { DiskFailed } from '../../storage/disk/disk-failed.js';
+import type { ErrorData, Reviver } from '../../storage/codec/thrown.js';
 import {
   AskFailed,
   AskTimedOut,
@@ -32,10 +36,6 @@ import {
   Unreachable,
   WouldDeadlock,
 } from './errors.js';
-import { DiskFailed } from '../../storage/disk/disk-failed.js';
-import { ExposedError } from '../../../transport/encryption/exposure.js';
-import { TransportError } from '../../../transport/errors.js';
-import type { ErrorData, Reviver } from '../../storage/codec/thrown.js';
 import { JobFailed, ToolFull, WaitTimedOut } from './tools.js';
 
 /** A class of errors. Its constructor is never called, and may be private. */

@@ -14,24 +14,24 @@ import type { GroupItem } from '../../../lib/events.js';
 import { nameOf } from '../../../lib/ids.js';
 import { isJoined, isSettled } from '../../../lib/member-phase.js';
 import { Queue } from '../../../lib/queue.js';
+import { setRecent } from '../../../lib/lists.js';
 import { messageOfThrown, summaryOf } from '../../storage/codec/thrown.js';
 import { ifPossible } from '../../storage/disk/failures.js';
+import { bodyOf, kindBatch, kindOf, kindProbe } from '../../storage/codec/internal.js';
+import { probeAnswers, ProbeQuestion } from '../../storage/codec/send-batch.js';
+import { GroupFull, GroupWedged, MessageTooLarge, NotAMember } from '../errors/errors.js';
+import { queuedBytes } from '../queues/receipts.js';
 import { objectionTo } from '../host/callbacks/authorizing.js';
 import { apart, isPromise } from '../host/callbacks/calls.js';
-import { GroupFull, GroupWedged, MessageTooLarge, NotAMember } from '../errors/errors.js';
 import { noteOf } from '../host/registry.js';
 import { tell } from '../host/host.js';
 import type { RequestAdmission, RequestItem } from '../host/member-parts/sending.js';
 import type { LocalMember } from '../host/local-member.js';
 import { isFenced } from '../host/node-parts/shard-route.js';
-import { bodyOf, kindBatch, kindOf, kindProbe } from '../../storage/codec/internal.js';
-import { probeAnswers, ProbeQuestion } from '../../storage/codec/send-batch.js';
 import { admitUrgent, hold, isCongested, mustWait, returnRequests } from './backpressure.js';
 import { AdmittedBatch, answerInquiry, judgeBatch, passOnBatch } from './batch-admission.js';
 import { decodeRequest } from './payload.js';
 import { checkLength, passOn } from './sending.js';
-import { setRecent } from '../../../lib/lists.js';
-import { queuedBytes } from '../queues/receipts.js';
 
 function admissionOf(member: LocalMember): RequestAdmission {
   return (member.sending.admission ??= { waiting: new Queue(), waitingBytes: 0, busy: false, handled: new Map() });
@@ -188,9 +188,8 @@ function settle(member: LocalMember, item: RequestItem, verdict: unknown): void 
  */
 function crowdsOutCommits({ replica, outbox, host, props }: LocalMember): boolean {
   if ((replica.systemState?.width ?? 1) === 1) return false;
-  return (
-    2 * (outbox.last - outbox.accepted) > props.queueLengthMax || 2 * queuedBytes(outbox) > host.options.queueBytesMax
-  );
+  const queued = outbox.last - outbox.accepted;
+  return 2 * queued > props.queueLengthMax || 2 * queuedBytes(outbox) > host.options.queueBytesMax;
 }
 
 /**

@@ -7,14 +7,21 @@ import { Observable, Subject, type Subscriber } from 'rxjs';
 import type { Wanted } from '../../../lib/events.js';
 import { nameOf, type NodeId } from '../../../lib/ids.js';
 import { isSending } from '../../../lib/member-phase.js';
-import { guard } from '../host/callbacks/calls.js';
 import { seemsMute } from '../../../lib/requests/answers.js';
+import type { Config } from '../../../lib/membership/configuration.js';
+import type { AskOptions, Asked, Replies, Reply, Unanswered } from '../types/questions.js';
+import type { GroupRef } from '../types/group-ref.js';
+import type { Member as ViewMember } from '../types/views.js';
 import { AskFailed, AskTimedOut, cannotReply, InvalidOption, notYet, RequestRefused } from '../errors/errors.js';
+import { deferred } from '../queues/deferred.js';
+import { endRequest, openRequest, type Passage, type RequestEnd, type PendingRequest } from '../queues/requests.js';
+import { guard } from '../host/callbacks/calls.js';
 import { memberOf } from '../host/registry.js';
 import type { Host } from '../host/host.js';
 import type { LocalMember } from '../host/local-member.js';
 import type { SendSpan } from '../host/node-parts/observers.js';
 import { checkKeys } from '../host/options/options.js';
+import { delayMax, type Timer } from '../host/runtime/runtime.js';
 import { holdMessage, mustWait, whyHeld } from './backpressure.js';
 import { memberMaker, outsideOf } from './references.js';
 import { readReply } from './replies.js';
@@ -27,14 +34,7 @@ import {
   sendRequest,
   type OutsideGroup,
 } from './requesting.js';
-import { deferred } from '../queues/deferred.js';
-import { endRequest, openRequest, type Passage, type RequestEnd, type PendingRequest } from '../queues/requests.js';
-import { delayMax, type Timer } from '../host/runtime/runtime.js';
 import { submit } from './sending.js';
-import type { AskOptions, Asked, Replies, Reply, Unanswered } from '../types/questions.js';
-import type { GroupRef } from '../types/group-ref.js';
-import type { Member as ViewMember } from '../types/views.js';
-import type { Config } from '../../../lib/membership/configuration.js';
 
 /** How long an `ask` waits if its caller does not say, in milliseconds. */
 const timeoutDefault = 5000;

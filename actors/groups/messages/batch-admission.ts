@@ -19,12 +19,12 @@ import { messageAt } from '../../storage/codec/trace-context.js';
 import { decodePart } from '../../storage/codec/values.js';
 import { messageOfThrown, summaryOf } from '../../storage/codec/thrown.js';
 import { ifPossible } from '../../storage/disk/failures.js';
+import { GroupFull } from '../errors/errors.js';
+import { queuedBytes } from '../queues/receipts.js';
 import { apart, isPromise } from '../host/callbacks/calls.js';
 import type { LocalMember } from '../host/local-member.js';
 import { noteOf } from '../host/registry.js';
 import type { SystemState } from '../host/replica/system-state.js';
-import { queuedBytes } from '../queues/receipts.js';
-import { GroupFull } from '../errors/errors.js';
 import { roomOf, sendInMembership } from './sending.js';
 
 /**

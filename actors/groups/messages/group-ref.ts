@@ -2,13 +2,13 @@
  * Refs to groups for nodes that are not members.
  */
 import type { Ref } from 'nact';
+import type { Codec } from '../../storage/codec/own-codec.js';
+import type { GroupRef } from '../types/group-ref.js';
 import { InvalidOption } from '../errors/errors.js';
 import { hostOf } from '../host/registry.js';
 import { outside } from '../host/nact/nact-internals.js';
 import { checkKeys } from '../host/options/options.js';
 import { refToGroup } from './references.js';
-import type { Codec } from '../../storage/codec/own-codec.js';
-import type { GroupRef } from '../types/group-ref.js';
 
 /**
  * Options of {@link groupRef}.

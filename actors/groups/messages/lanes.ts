@@ -12,9 +12,6 @@ import type { NodeId } from '../../../lib/ids.js';
 import { isSame } from '../../../lib/requests/answers.js';
 import { shardAt } from '../../../lib/shard-names.js';
 import { codecOf } from '../../storage/codec/codec.js';
-import { type Host, tell } from '../host/host.js';
-import { delayMax, type Timer } from '../host/runtime/runtime.js';
-import { groupHolding, type ShardLane } from '../host/node-parts/shard-route.js';
 import {
   endRequest,
   moveRequest,
@@ -24,6 +21,9 @@ import {
   type RequestEnd,
   type RequestEvent,
 } from '../queues/requests.js';
+import { type Host, tell } from '../host/host.js';
+import { delayMax, type Timer } from '../host/runtime/runtime.js';
+import { groupHolding, type ShardLane } from '../host/node-parts/shard-route.js';
 import { isMoved } from './replies.js';
 
 /**

@@ -11,9 +11,6 @@ import type { NodeId } from '../../../lib/ids.js';
 import { largeMulticastBytes } from '../../../lib/limits.js';
 import { isSending, isSettled } from '../../../lib/member-phase.js';
 import type { Order } from '../../../lib/membership/configuration.js';
-import { MessageTooLarge, NotEncodable } from '../errors/errors.js';
-import type { Host } from '../host/host.js';
-import type { LocalMember } from '../host/local-member.js';
 import { copyOf, isShared, sharedOf } from '../../storage/codec/pool.js';
 import { bodyOf, guarded, kindOf, kindSent, kindStructure, unguarded } from '../../storage/codec/internal.js';
 import { copyTable, define, StructureTable } from '../../storage/codec/structures.js';
@@ -21,6 +18,9 @@ import { decodeWith, encodeValue, encodeWith } from '../../storage/codec/values.
 import { prefixBytes } from '../../storage/codec/send-batch.js';
 import { contextAt, contextIfFits, isTraced, messageAt, tracedBytes } from '../../storage/codec/trace-context.js';
 import { Marker, type RefCodec } from '../../storage/codec/wire-format.js';
+import { MessageTooLarge, NotEncodable } from '../errors/errors.js';
+import type { Host } from '../host/host.js';
+import type { LocalMember } from '../host/local-member.js';
 
 /** Encodes the message of a multicast. Throws {@link NotEncodable}. */
 export function encodePayload(member: LocalMember, message: unknown, order: Order): Uint8Array {

@@ -14,16 +14,16 @@ import type { NodeId } from '../../../lib/ids.js';
 import { isJoined } from '../../../lib/member-phase.js';
 import { ownerOfGroup } from '../../../lib/shard-names.js';
 import { codecOf } from '../../storage/codec/codec.js';
+import type { Codec } from '../../storage/codec/own-codec.js';
+import { noRefs, type RefCodec } from '../../storage/codec/wire-format.js';
+import { sendTo, type SendTarget } from '../types/composing.js';
+import type { Member as ViewMember } from '../types/views.js';
 import { NotAMember, NotDecodable, NotInDomain } from '../errors/errors.js';
 import { hosts, memberBehind, remoteType } from '../host/registry.js';
 import { tell, type Host } from '../host/host.js';
 import { outside, pathLike, pathOf, refWith, type NactActor, type NactRef } from '../host/nact/nact-internals.js';
 import { deadLetter, reach, RemoteRef, temporaryRef, type RemoteTarget } from './remote.js';
 import { dispatchFromOutside, type OutsideGroup } from './requesting.js';
-import { sendTo, type SendTarget } from '../types/composing.js';
-import type { Codec } from '../../storage/codec/own-codec.js';
-import type { Member as ViewMember } from '../types/views.js';
-import { noRefs, type RefCodec } from '../../storage/codec/wire-format.js';
 
 /** How long a node tries to deliver a message to a group, in milliseconds. The domain needs less time to exclude a dead member. */
 const timeoutDefault = 30_000;

@@ -16,13 +16,13 @@ import { linkHasRoom } from '../../../lib/p2p/sending.js';
 import { heldBytes } from '../../../lib/inspection/inspect.js';
 import { departedMax, p2pHeldBytesMax, strangerCallsMax, strangerMillis } from '../../../lib/limits.js';
 import type { Config } from '../../../lib/membership/configuration.js';
+import { decodeValue, encodeValue } from '../../storage/codec/values.js';
 import { NotDecodable, NotEncodable, NotLocal, Unreachable } from '../errors/errors.js';
 import { remoteType } from '../host/registry.js';
 import { tell, type Host } from '../host/host.js';
 import type { RemoteEvent } from '../host/incarnation/incarnation-state.js';
 import { pathOf, refWith, type NactActor, type NactRef } from '../host/nact/nact-internals.js';
 import { delayMax } from '../host/runtime/runtime.js';
-import { decodeValue, encodeValue } from '../../storage/codec/values.js';
 import { finished } from './payload.js';
 import { RemoteCalls } from './remote-calls.js';
 

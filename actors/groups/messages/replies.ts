@@ -8,11 +8,11 @@ import type { RequestHead, RequestId } from '../../../lib/events.js';
 import { replyBytesMax, replyReasonLengthMax } from '../../../lib/limits.js';
 import { isGone } from '../../../lib/member-phase.js';
 import { messageOfThrown } from '../../storage/codec/thrown.js';
+import { withFirst } from '../../storage/codec/pool.js';
+import type { Codec } from '../../storage/codec/own-codec.js';
 import { MessageTooLarge, NotEncodable } from '../errors/errors.js';
 import { tell } from '../host/host.js';
 import type { LocalMember } from '../host/local-member.js';
-import { withFirst } from '../../storage/codec/pool.js';
-import type { Codec } from '../../storage/codec/own-codec.js';
 
 const valueMark = 0;
 const failureMark = 1;

@@ -7,20 +7,20 @@ import { isJoined, isSending } from '../../../lib/member-phase.js';
 import type { Order } from '../../../lib/membership/configuration.js';
 import { wedgedFor } from '../../../lib/inspection/inspect.js';
 import { isOnlyDelayed } from '../../../lib/membership/sole-survivor.js';
+import { Queue } from '../../../lib/queue.js';
+import { internal, kindStructure } from '../../storage/codec/internal.js';
+import { definition, takeWanted, type StructureTable } from '../../storage/codec/structures.js';
+import { isBytes } from '../../storage/codec/values.js';
 import { GroupFull, GroupWedged, MessageTooLarge, NotAMember, OrderTooWeak } from '../errors/errors.js';
+import { classOf, closeAll, nextNumber, Outbox, queuedBytes } from '../queues/receipts.js';
+import { rangeOf } from '../queues/requests.js';
+import type { Source } from '../queues/waiting.js';
 import { guardOf } from '../host/callbacks/calls.js';
 import { type Host, tell } from '../host/host.js';
 import type { LocalMember } from '../host/local-member.js';
 import type { SendSpan } from '../host/node-parts/observers.js';
-import { internal, kindStructure } from '../../storage/codec/internal.js';
 import { encodePayload, finished } from './payload.js';
 import { BatchHead, appendEntry, appendBytes, headIn, mayFollow } from './batching.js';
-import { classOf, closeAll, nextNumber, Outbox, queuedBytes } from '../queues/receipts.js';
-import { definition, takeWanted, type StructureTable } from '../../storage/codec/structures.js';
-import { isBytes } from '../../storage/codec/values.js';
-import { Queue } from '../../../lib/queue.js';
-import { rangeOf } from '../queues/requests.js';
-import type { Source } from '../queues/waiting.js';
 
 const orders: readonly Order[] = ['fifo', 'causal', 'total', 'barrier'];
 

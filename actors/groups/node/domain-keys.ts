@@ -1,10 +1,10 @@
 /** Reads and changes a node's keys while it runs. */
 import { messageOf } from '../../../transport/errors.js';
 import type { DomainKey } from '../../../transport/keyring.js';
+import type { Key } from '../types/options.js';
 import { InvalidOption } from '../errors/errors.js';
 import type { Host } from '../host/host.js';
 import { keyFrom, type HeldKeys } from '../host/options/keys.js';
-import type { Key } from '../types/options.js';
 
 /**
  * The keys of a node. To change the key of a domain, take three steps: `install` the new key, `use` it, `remove` the

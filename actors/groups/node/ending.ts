@@ -1,16 +1,16 @@
 /** How members end when their node leaves. */
 import { isGone } from '../../../lib/member-phase.js';
-import { enqueueOver, takeLastWords } from '../member/pipeline/arriving.js';
-import type { Host } from '../host/host.js';
-import type { LocalMember } from '../host/local-member.js';
-import { finish } from '../member/lifecycle/lifecycle.js';
-import { endHost, leaveMillisMax } from './leave-domain.js';
-import { isInternal } from '../messages/payload.js';
+import { NotAMember } from '../errors/errors.js';
 import { failUndelivered } from '../queues/receipts.js';
-import { endRemote } from '../messages/remote.js';
 import { deferred } from '../queues/deferred.js';
 import { endRequests } from '../queues/requests.js';
-import { NotAMember } from '../errors/errors.js';
+import type { Host } from '../host/host.js';
+import type { LocalMember } from '../host/local-member.js';
+import { isInternal } from '../messages/payload.js';
+import { endRemote } from '../messages/remote.js';
+import { enqueueOver, takeLastWords } from '../member/pipeline/arriving.js';
+import { finish } from '../member/lifecycle/lifecycle.js';
+import { endHost, leaveMillisMax } from './leave-domain.js';
 
 /** The part of the time to leave that members get to apply what was delivered to them. In milliseconds. */
 const applyMillis = 1000;

@@ -3,16 +3,16 @@
  * and while the targets of `ctx.send` confirm what its groups have sent. After that period the node stays only to hand
  * over a state or sends that no other node has.
  */
-import { sleep } from '../host/runtime/sleep.js';
 import { summaryOf } from '../../storage/codec/thrown.js';
+import { sleep } from '../host/runtime/sleep.js';
 import { isSource } from '../host/replica/system-state.js';
 import type { Host } from '../host/host.js';
 import { delayMax, type Timer } from '../host/runtime/runtime.js';
-import { untilConfirmed } from '../member/composing/draining.js';
+import type { Finish } from '../host/node-parts/life.js';
 import { closeAdmission } from '../messages/admission.js';
+import { untilConfirmed } from '../member/composing/draining.js';
 import { HandOvers, leftoversOf, logLeftovers } from './last-copies.js';
 import { beginLeaveDomain, leaveMillisMax } from './leave-domain.js';
-import type { Finish } from '../host/node-parts/life.js';
 
 /** The time that work gets by default, in milliseconds. It is part of the time to leave. */
 export const graceMillis = 5000;

@@ -7,12 +7,12 @@ import { hasState, isLeaving, isSettled } from '../../../lib/member-phase.js';
 import { isVolatile } from '../../../lib/membership/roster.js';
 import type { DonorTransfer, Group } from '../../../lib/state/group.js';
 import { coreOf, type Node } from '../../../lib/state/node.js';
+import type { Leftover } from '../types/domain.js';
 import { hasPending, isSource } from '../host/replica/system-state.js';
 import type { Host } from '../host/host.js';
 import type { LocalMember } from '../host/local-member.js';
-import { hasStayer } from '../member/composing/draining.js';
-import type { Leftover } from '../types/domain.js';
 import { isEmpty } from '../host/member-parts/behavior.js';
+import { hasStayer } from '../member/composing/draining.js';
 
 /** A state transfer counts as active for so long after its last progress, in milliseconds. */
 const movingMillis = 2000;

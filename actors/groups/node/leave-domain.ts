@@ -1,12 +1,12 @@
 /** How a node leaves its domain, and how it ends. */
-import { beginLeave, finish } from '../member/lifecycle/lifecycle.js';
-import { endRemote } from '../messages/remote.js';
+import { CannotForce, NotAMember } from '../errors/errors.js';
 import { failRest } from '../queues/receipts.js';
 import { endRequests } from '../queues/requests.js';
-import { CannotForce, NotAMember } from '../errors/errors.js';
 import { hosts } from '../host/registry.js';
 import { StopListeners } from '../host/nact/stop-listeners.js';
 import { type Host, tell } from '../host/host.js';
+import { endRemote } from '../messages/remote.js';
+import { beginLeave, finish } from '../member/lifecycle/lifecycle.js';
 import { reportEnd } from './failure.js';
 import { endForcing } from './forcing.js';
 

@@ -56,7 +56,8 @@ export function keepPidFile(host: Host): void {
   });
 }
 
-function pidFileOf({ options, runtime, disk, network: { transport, keys } }: Host) {
+function pidFileOf({ options, runtime, disk, network }: Host) {
+  const { transport, keys } = network;
   return {
     domain: options.domain,
     name: options.name,

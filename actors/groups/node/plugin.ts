@@ -3,25 +3,19 @@
  */
 import { spawn, type Plugin } from 'nact';
 import { BehaviorSubject } from 'rxjs';
-import { refuseForeignNact } from '../host/nact/copies.js';
+import { Tablets } from '../../storage/store/tablets/tablets.js';
+import type { GroupsOptions } from '../types/options.js';
 import { SystemNameTaken } from '../errors/errors.js';
+import { refuseForeignNact } from '../host/nact/copies.js';
 import { hosts, logFieldsOf, registerHost } from '../host/registry.js';
 import type { Host } from '../host/host.js';
-import { beginLeaveDomain, wrapSystem } from './leave-domain.js';
 import { outside, type NactActor, type NactSystem } from '../host/nact/nact-internals.js';
 import { CheckpointPauses } from '../host/wal/checkpoint-pauses.js';
 import { actorLogger, withFields } from '../host/logging/logging.js';
 import { limitedLog } from '../host/logging/log-limit.js';
 import { resolveOptions } from '../host/options/options.js';
-import { logFaults } from '../member/calling/fault-log.js';
 import { systemRuntime, type Runtime } from '../host/runtime/runtime.js';
 import { Ticker } from '../host/runtime/ticker.js';
-import { patchFind, refCodec } from '../messages/references.js';
-import { openHost } from './opening.js';
-import { newIncarnation } from './starting.js';
-import { createLoop } from './transport-actor.js';
-import type { GroupsOptions } from '../types/options.js';
-import { Tablets } from '../../storage/store/tablets/tablets.js';
 import { NodeClock } from '../host/node-parts/clock.js';
 import { Inbox } from '../host/node-parts/inbox.js';
 import { NodeLife } from '../host/node-parts/life.js';
@@ -30,6 +24,12 @@ import { Network } from '../host/node-parts/network.js';
 import { Observers } from '../host/node-parts/observers.js';
 import { ShardTable } from '../host/node-parts/shard-table.js';
 import { Extensions } from '../host/runtime/extensions.js';
+import { patchFind, refCodec } from '../messages/references.js';
+import { logFaults } from '../member/calling/fault-log.js';
+import { beginLeaveDomain, wrapSystem } from './leave-domain.js';
+import { openHost } from './opening.js';
+import { newIncarnation } from './starting.js';
+import { createLoop } from './transport-actor.js';
 
 /** The name of the actor that runs the protocol. Its parent is the system. */
 const actorName = 'nact-groups';

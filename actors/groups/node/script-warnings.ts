@@ -27,7 +27,8 @@ export function watchScript(host: Host): void {
   host.runtime.after(lookMillis, look, 'background');
 }
 
-function troubleOf({ incarnation: { core }, options }: Host): string | undefined {
+function troubleOf({ incarnation, options }: Host): string | undefined {
+  const { core } = incarnation;
   const config = core?.domain;
   const servers = config?.nodes.flatMap((node) => (node.isScript ? [] : node.id)) ?? [];
   if (!config || servers.every((id) => core.membership.suspects.has(id))) {

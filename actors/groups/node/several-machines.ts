@@ -1,7 +1,7 @@
 /** What a node needs before it may work with nodes on other machines. */
 import type { Transport } from '../../../transport/transport.js';
-import type { Host } from '../host/host.js';
 import { InvalidOption } from '../errors/errors.js';
+import type { Host } from '../host/host.js';
 
 /**
  * The error for a node that may meet other machines, and lacks `voters` or a `directory`; undefined if the node may

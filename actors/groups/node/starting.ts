@@ -7,17 +7,17 @@ import type { FormerNode } from '../../../lib/state/options.js';
 import { KeyPair } from '../../../transport/encryption/key-agreement.js';
 import { Rekeying } from '../../../transport/encryption/rekeying.js';
 import type { Transport } from '../../../transport/transport.js';
+import { createRequests } from '../queues/requests.js';
 import { authorizeFor } from '../host/callbacks/authorizing.js';
 import { writeSummaries } from '../host/reports/summaries.js';
-import { reportOf } from '../member/composing/describing.js';
 import type { Host } from '../host/host.js';
 import type { IncarnationState } from '../host/incarnation/incarnation-state.js';
 import { noticesStalls } from '../host/options/options.js';
 import { openTrace } from '../host/incarnation/trace-writer.js';
-import { createRequests } from '../queues/requests.js';
+import { Extensions } from '../host/runtime/extensions.js';
+import { reportOf } from '../member/composing/describing.js';
 import { claimDirectory, dataDirectoryOf } from './folder.js';
 import { streamDown, take } from './input.js';
-import { Extensions } from '../host/runtime/extensions.js';
 
 /** The share of a socket's receive buffer that multicasts may fill. The rest is for other packets. */
 const windowShare = 0.8;

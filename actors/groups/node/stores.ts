@@ -8,6 +8,11 @@ import { nodeFolders } from '../../storage/disk/directory.js';
 import { ifPossible } from '../../storage/disk/failures.js';
 import type { Folder } from '../../storage/disk/folder.js';
 import { familyOf, parcelName, parseStoreName } from '../../storage/disk/names.js';
+import { tabletsIn } from '../../storage/store/keeping/stored-state.js';
+import { Stores } from '../../storage/store/keeping/stores.js';
+import type { Tablet } from '../../storage/store/tablet-types.js';
+import { engineOf, openStore, whyNoEngine } from '../../storage/store/volumes/store.js';
+import { DiskFailed } from '../../storage/disk/disk-failed.js';
 import type { Host } from '../host/host.js';
 import type { LocalMember } from '../host/local-member.js';
 import type { DiskWatch } from '../host/wal/disk-watch.js';
@@ -17,11 +22,6 @@ import { giveUpLog } from '../member/durable/failing.js';
 import { liveTablets, volumesOf } from '../member/compaction/volume-users.js';
 import { abandonBatch } from '../member/pipeline/batch.js';
 import { beginRejoin } from '../member/lifecycle/lifecycle.js';
-import { tabletsIn } from '../../storage/store/keeping/stored-state.js';
-import { Stores } from '../../storage/store/keeping/stores.js';
-import type { Tablet } from '../../storage/store/tablet-types.js';
-import { engineOf, openStore, whyNoEngine } from '../../storage/store/volumes/store.js';
-import { DiskFailed } from '../../storage/disk/disk-failed.js';
 
 /** An actor that still waits so many milliseconds after its store has closed is stuck on a read that has failed. */
 const strandedMillis = 100;

@@ -1,8 +1,8 @@
 /** The receipt of a multicast of this node. receipts.ts tells it what becomes of the multicast. */
 import { inspect } from 'node:util';
 import type { Queue } from '../../../lib/queue.js';
-import { InvalidOption, MulticastFailed } from '../errors/errors.js';
 import type { Receipt } from '../types/multicasts.js';
+import { InvalidOption, MulticastFailed } from '../errors/errors.js';
 import { deferred, type Deferred } from './deferred.js';
 
 /** Keeps a group's function from awaiting something that cannot happen before the function returns. */

@@ -7,10 +7,10 @@
  */
 import type { Order } from '../../../lib/membership/configuration.js';
 import { Queue } from '../../../lib/queue.js';
+import { zeros } from '../../../lib/lists.js';
 import { NumberRing } from './number-ring.js';
 import { Failure, type Guard, type Issuer, OwnReceipt } from './own-receipt.js';
 import { WaitingRoom } from './waiting.js';
-import { zeros } from '../../../lib/lists.js';
 
 /**
  * Number of classes. Multicasts with the same order and uniformity are delivered first in, first out; those of

@@ -3,10 +3,10 @@
  * waits until a member has erased those of earlier removals. See storage/store/keeping/leftovers.ts.
  */
 import { siblingOf } from '../../../../lib/shard-names.js';
-import { type LocalMember, schedule } from '../../host/local-member.js';
 import { countQuestions, nextErasing, nextLead } from '../../../storage/store/keeping/leftovers.js';
 import { partingShard, servedTablets, tabletsIn } from '../../../storage/store/keeping/stored-state.js';
 import type { TabletData } from '../../../storage/store/tablet-types.js';
+import { type LocalMember, schedule } from '../../host/local-member.js';
 
 const pollMillis = 25;
 /**

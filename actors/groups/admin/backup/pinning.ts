@@ -6,11 +6,11 @@
 import { hasState } from '../../../../lib/member-phase.js';
 import { membershipIn } from '../../../../lib/membership/configuration.js';
 import type { PinnedLog } from '../../../storage/disk/log-writer.js';
+import type { FrozenVolume } from '../../../storage/store/volume.js';
+import { DiskFailed } from '../../../storage/disk/disk-failed.js';
 import type { Host } from '../../host/host.js';
 import type { OpenLog } from '../../host/wal/write-ahead-log.js';
 import { hasTablets } from '../../member/compaction/capturing.js';
-import type { FrozenVolume } from '../../../storage/store/volume.js';
-import { DiskFailed } from '../../../storage/disk/disk-failed.js';
 import { shardMarks, storedGroups } from '../deleting.js';
 import { type AdminActions, RequestFailed } from '../requests.js';
 import type { NodeActions } from '../serving.js';

@@ -4,12 +4,12 @@
  */
 import { hasState } from '../../../../lib/member-phase.js';
 import { siblingOf } from '../../../../lib/shard-names.js';
+import { partingShard } from '../../../storage/store/keeping/stored-state.js';
 import type { Host } from '../../host/host.js';
 import type { LocalMember } from '../../host/local-member.js';
 import type { WriteAheadLog } from '../../host/wal/write-ahead-log.js';
 import { hasTablets } from '../../member/compaction/capturing.js';
 import { checkpointNow } from '../../member/compaction/snapshots.js';
-import { partingShard } from '../../../storage/store/keeping/stored-state.js';
 import { ErasureWait } from './erasure-wait.js';
 
 /** A node answers within this time, even if its checkpoints go on. In milliseconds. */

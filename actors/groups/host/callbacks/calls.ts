@@ -3,8 +3,8 @@
  * function has returned. The library rejects such a promise with {@link WouldDeadlock}.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import type { Guard } from '../../queues/own-receipt.js';
 import { WouldDeadlock } from '../../errors/errors.js';
+import type { Guard } from '../../queues/own-receipt.js';
 import type { Host } from '../host.js';
 import type { LocalMember } from '../local-member.js';
 

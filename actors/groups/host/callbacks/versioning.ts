@@ -2,10 +2,10 @@
 import { inspect } from 'node:util';
 import { copyOfValue } from '../../../storage/codec/copying.js';
 import { isCount } from '../../../storage/codec/send-batch.js';
-import { InvalidOption } from '../../errors/errors.js';
 import type { Previous, VersionProps } from '../../types/versions.js';
-import { isPromise } from './calls.js';
+import { InvalidOption } from '../../errors/errors.js';
 import { checkedFlag, checkKeys } from '../options/options.js';
+import { isPromise } from './calls.js';
 
 /** The function and all props of one version. */
 export type Version<Props> = Props & Pick<Previous<unknown>, 'f' | 'upgrade' | 'immutable'> & { version: number };

@@ -8,8 +8,8 @@ import type { Rekeying } from '../../../../transport/encryption/rekeying.js';
 import type { Outbox } from '../../queues/receipts.js';
 import type { Requests } from '../../queues/requests.js';
 import type { Timer } from '../runtime/runtime.js';
-import type { TraceWriter } from './trace-writer.js';
 import type { Extensions } from '../runtime/extensions.js';
+import type { TraceWriter } from './trace-writer.js';
 
 export interface IncarnationState {
   /** `name#incarnation`. */

@@ -1,7 +1,7 @@
 /** What the user has passed to `spawnReplicated` or `spawnMember`: the function and the props, without their types. */
+import { ifPossible } from '../../../storage/disk/failures.js';
 import type { Earlier, ReplicatedProps } from '../../types/props.js';
 import type { View } from '../../types/views.js';
-import { ifPossible } from '../../../storage/disk/failures.js';
 
 type AboutState =
   | 'initialState'

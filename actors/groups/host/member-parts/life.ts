@@ -1,8 +1,8 @@
 /** What a member needs for its joins, rejoins and leave, apart from its phase. member/lifecycle/ drives these. */
 import { backoff } from '../../../../lib/backoff.js';
+import type { Earlier } from '../../types/props.js';
 import { type Deferred, unwatched } from '../../queues/deferred.js';
 import type { Undelivered } from '../../queues/mailbox.js';
-import type { Earlier } from '../../types/props.js';
 import type { NactParent } from '../nact/nact-internals.js';
 import type { Replica } from '../replica/replica.js';
 import type { FailedMessages, SystemState } from '../replica/system-state.js';

@@ -83,7 +83,8 @@ export class NodeClock {
    * Records a stall here, so that it outlasts an exclusion. A sleep of the machine counts too: it shows only as a `step`
    * of the wall clock.
    */
-  #noteStall({ membership: { detector } }: Node, now: number, step: number): void {
+  #noteStall({ membership }: Node, now: number, step: number): void {
+    const { detector } = membership;
     const noted = Math.max(0, this.#stall.at - detector.awakeAt);
     if (hasStalled(detector, now - noted + Math.max(0, step))) this.#stall = { at: now, wall: this.runtime.wall() };
   }

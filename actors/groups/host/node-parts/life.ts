@@ -1,6 +1,6 @@
 /** The lifecycle of a node: its phase, the error that has stopped it, and its graceful leave. */
-import { type Deferred, deferred, unwatched } from '../../queues/deferred.js';
 import type { Leftover } from '../../types/domain.js';
+import { type Deferred, deferred, unwatched } from '../../queues/deferred.js';
 
 /**
  * A node is `opening` until its disk and transport are open, and then `running`. It is `leaving` until its members have

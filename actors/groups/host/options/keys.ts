@@ -7,11 +7,11 @@
  * file.
  */
 import { open, stat } from 'node:fs/promises';
+import { readAsciiText } from '../../../../lib/user-text.js';
 import { messageOf } from '../../../../transport/errors.js';
 import { domainKey, keyBytes, Keyring, keysMax, type DomainKey } from '../../../../transport/keyring.js';
-import { readAsciiText } from '../../../../lib/user-text.js';
-import { InvalidOption } from '../../errors/errors.js';
 import type { KeyOption } from '../../types/options.js';
+import { InvalidOption } from '../../errors/errors.js';
 
 /** The form of a key, for error messages. */
 const form = `${keyBytes} bytes, or text of 64 hexadecimal digits or of base64; make one with: openssl rand -hex ${keyBytes}`;

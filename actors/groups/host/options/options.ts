@@ -12,14 +12,14 @@ import { defaults } from '../../../../lib/state/options.js';
 import { encodeUtf8 } from '../../../../lib/wire/utf8.js';
 import { optionMillisMax, optionsFault } from '../../../../transport/options.js';
 import { local } from '../../../../transport/local/local.js';
-import { synchronous } from '../runtime/unawaited.js';
-import { claimsOption } from './claims.js';
 import { cacheBytesDefault } from '../../../storage/store/tablets/tablets.js';
+import type { DetectorOptions, GroupsOptions, LimitOptions } from '../../types/options.js';
 import { InvalidOption } from '../../errors/errors.js';
+import { synchronous } from '../runtime/unawaited.js';
+import { consoleLogger, literalLogger } from '../logging/logging.js';
+import { claimsOption } from './claims.js';
 import { keySource } from './keys.js';
 import { asScript } from './script.js';
-import { consoleLogger, literalLogger } from '../logging/logging.js';
-import type { DetectorOptions, GroupsOptions, LimitOptions } from '../../types/options.js';
 
 /**
  * The options with all defaults. Only `windowBytes` may still be undefined, because its default depends on the socket.

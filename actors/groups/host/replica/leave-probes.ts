@@ -2,8 +2,8 @@
  * A member that leaves first drains its sends. It probes the targets for their progress, and the other replicas for one
  * that stays. This file holds the answers: see member/composing/draining.ts.
  */
-import type { SendLog } from '../../queues/send-log.js';
 import type { View } from '../../types/views.js';
+import type { SendLog } from '../../queues/send-log.js';
 
 /** The last send that a target has reported as applied, and the time of the next probe. */
 interface Progress {

@@ -6,8 +6,8 @@
  * This file has plain data. The functions are in member/merging/.
  */
 import type { GroupStatus } from '../../../../lib/events.js';
-import type { Timer } from '../runtime/runtime.js';
 import type { Outbox } from '../../queues/receipts.js';
+import type { Timer } from '../runtime/runtime.js';
 
 /**
  * A version vector of what has gone into a state: the last multicast of each sender, and each component or lineage that

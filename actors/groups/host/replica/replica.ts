@@ -8,18 +8,18 @@
  */
 import type { Hash } from 'node:crypto';
 import type { Step } from '../../../../lib/durable/replay.js';
-import type { Deferred } from '../../queues/deferred.js';
-import type { PendingTimer } from '../../queues/timers.js';
 import type { Deliveries, TransferToken, ViewInfo } from '../../../../lib/events.js';
 import type { Feed } from '../../../storage/codec/feed.js';
 import type { SnapshotDecoder } from '../../../storage/codec/snapshot.js';
 import { StructureTable } from '../../../storage/codec/structures.js';
 import type { TabletData } from '../../../storage/store/tablet-types.js';
 import type { Member as ViewMember, View } from '../../types/views.js';
+import type { Deferred } from '../../queues/deferred.js';
+import type { PendingTimer } from '../../queues/timers.js';
+import type { Results } from '../../queues/results.js';
 import type { Alarm, OpenCall, Relay, Staged } from './effect-state.js';
 import type { FailedMessage, FailedMessages, SystemState } from './system-state.js';
 import type { Ancestry } from './merging.js';
-import type { Results } from '../../queues/results.js';
 import { KeyListings } from './key-listings.js';
 import type { LeaveProbes } from './leave-probes.js';
 

@@ -1,7 +1,7 @@
 /** Adds up the timers and sends of shards, so that a node's report to an observer does not grow with their number. */
-import { type PendingReport, targetsMax } from './pending-report.js';
 import type { Host } from '../host.js';
 import { foldedAt } from '../shards/shard-owners.js';
+import { type PendingReport, targetsMax } from './pending-report.js';
 
 /** Merges reports. With `host`, all shards of the same actors count as one target. */
 export function sumOfReports(reports: readonly PendingReport[], host?: Host): PendingReport {

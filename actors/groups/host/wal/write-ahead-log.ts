@@ -14,12 +14,12 @@ import type { Folder } from '../../../storage/disk/folder.js';
 import type { LogFile } from '../../../storage/disk/log-file.js';
 import type { LogWriter } from '../../../storage/disk/log-writer.js';
 import type { Stores } from '../../../storage/store/keeping/stores.js';
+import type { Borrowing } from '../../../storage/store/row-transfers.js';
+import type { FileLock } from '../../../storage/disk/file-system.js';
+import type { IncarnationState } from '../incarnation/incarnation-state.js';
 import type { CheckpointState } from './checkpoint-state.js';
 import type { DiskWatch } from './disk-watch.js';
-import type { Borrowing } from '../../../storage/store/row-transfers.js';
-import type { IncarnationState } from '../incarnation/incarnation-state.js';
 import { versionAt } from './log-versions.js';
-import type { FileLock } from '../../../storage/disk/file-system.js';
 
 /** The open folder and WALs of a node with the option `directory`. */
 export interface Disk {
