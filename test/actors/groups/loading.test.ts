@@ -51,7 +51,7 @@ test('an import and a start load a few files, and neither winston nor a server n
   );
   const [imported, started] = JSON.parse(stdout) as [string[], string[]];
   t.deepEqual(ownOf(started), [
-    'actors/core.js',
+    'actors/groups.js',
     'actors/groups/host/logging/winston.cjs',
     'actors/index.js',
     'actors/toolkit/index.js',
