@@ -8,7 +8,7 @@
 import type { DomainId, Millis } from '../ids.js';
 import { heartbeatsHeardFor, discoveredDomainsMax } from '../limits.js';
 import { holdUntil } from './backoff.js';
-import { log, wake, type Control } from './control.js';
+import { knowsEndOf, log, wake, type Control } from './control.js';
 import { isReplaced } from './liveness-connections.js';
 import { believedProposer, isQuorate } from './suspicion.js';
 import type { ControlMessageOf } from './messages.js';
@@ -103,7 +103,7 @@ function isIntruding(m: Control, config: Config, id: DomainId, other: Discovered
  * or this node's has come back with its majority.
  */
 function isBesideThePoint(m: Control, id: DomainId, own: Precedence): boolean {
-  return m.ledger.ended.includes(id) || (own.isWritten && own.isComplete && !isQuorate(m)) || hasComeBack(m);
+  return knowsEndOf(m, id) || (own.isWritten && own.isComplete && !isQuorate(m)) || hasComeBack(m);
 }
 
 /**

@@ -484,6 +484,21 @@ test('P10: the directory of a second checkout is refused, and both histories sta
   t.deepEqual(logsOf(site, 'x'), logs);
 });
 
+test('P10: a second checkout is refused although a node without logs has told it of an ended lineage', async (t) => {
+  const site = await Site.written('x', { directory: 'data', quorum: 'majority' });
+  site.split('x', 'n');
+  site.start('n', { directory: undefined });
+  site.spawn('n', 'own');
+  await site.write('n', 'rival', 'own');
+  site.split();
+  await site.form('nx');
+  await site.stop('n');
+  await site.stop('x');
+  site.start('a');
+  await site.write('a', 'running');
+  t.regex(await refusalOf(site, 'x'), /another history/);
+});
+
 test('P10: a second checkout is refused by a domain that waits for its quorum, too', async (t) => {
   const site = await Site.written('x', { directory: 'data', voters: 1 });
   await site.stop('x');
