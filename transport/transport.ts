@@ -114,11 +114,11 @@ export interface Transport {
    * With a node's address and process id, it may answer for that node alone.
    */
   look?(address?: string, pid?: number): Found;
-  /** Shows the machine's other processes which data directories the domain runs on, also while this process stalls. */
+  /** Shows the machine's other processes that this node is in a running domain, also while its process stalls. */
   readonly directories?: {
-    /** Shows the directories with these ids, in place of those of the last call. */
-    show(ids: readonly string[]): void;
-    /** True if nodes of the domain show directories, and none shows the one with this id. */
+    /** Shows this node as a member of a domain with the data directories of these ids. Undefined: it is no member. */
+    show(ids: readonly string[] | undefined): void;
+    /** True if members are shown, and none of them with the directory of this id. One call may miss a member. */
     showOnlyOthers(id: string): boolean;
   };
   /** Bytes that were given to `stream` for this address and that the system has not taken yet. */

@@ -5,9 +5,12 @@
  * A node without a directory gets in anywhere. A script may name one, which is compared and not used. Stated voters have a
  * directory each, also if they imitate several machines on one.
  */
-import type { DomainId } from '../ids.js';
+import type { DomainId, Millis } from '../ids.js';
+import { heartbeatsHeardFor, restartToldEvery } from '../limits.js';
+import { holdUntil } from './backoff.js';
 import { directoriesIn, hasFolder, type Config, type DataDirectory, type Profile } from './configuration.js';
-import type { Control } from './control.js';
+import { log, type Control } from './control.js';
+import type { RecoveredState } from './restart/recovered-state.js';
 import { isSurelyGone } from './suspicion.js';
 
 /**
@@ -53,14 +56,23 @@ export function invitationFault(m: Control, domain: DomainId, used: readonly Dat
 }
 
 /**
- * True if the machine shows a running domain that would refuse this newcomer, and that has not answered yet. The newcomer
- * waits for the answer. If it recovered its own lineage meanwhile, it could displace a domain that only stalls.
+ * Keeps a newcomer from recovering its directory's lineage while the machine shows a running domain that has not
+ * answered yet, and that does not use this directory. Otherwise the newcomer could displace a domain that only stalls.
  */
-export function awaitsRefusal({ profile, options, discoveredDomains }: Control): boolean {
-  const { voters, dataDirectory: own } = profile;
-  if (voters > 0 || own === null || options.former) return false;
-  const isInvited = discoveredDomains.values().some(({ contact }) => contact !== null);
-  return !isInvited && options.showsOnlyOtherDirectories?.(own.id) === true;
+export function awaitRunningDomain(m: Control, recovered: RecoveredState, now: Millis): void {
+  const { voters, dataDirectory: own } = m.profile;
+  if (voters > 0 || own === null || m.options.former || m.phase.kind !== 'discovering') return;
+  const isInvited = m.discoveredDomains.values().some(({ contact }) => contact !== null);
+  if (isInvited || m.options.showsOnlyOtherDirectories?.(own.id) !== true) return;
+  // one look may miss a member, so several in a row have to find none
+  holdUntil(m, Math.max(m.backoff.quietUntil, now + heartbeatsHeardFor * m.options.heartbeat));
+  if (now < Math.max(recovered.tellAt, recovered.since + m.options.timeoutMax)) return;
+  recovered.tellAt = now + restartToldEvery;
+  log(
+    m,
+    'warn',
+    'this machine runs the domain without this directory, and does not answer: end those processes, or wait',
+  );
 }
 
 /** Why a node stops whose directory belongs to a running domain that it cannot join. */

@@ -35,7 +35,7 @@ export interface ControlOptions extends Profile, Omit<DetectorTimeouts, 'judgesM
    * configuration. The runner then keeps other nodes from getting that answer until it has written this batch's votes.
    */
   readonly claimsDirectory?: () => boolean;
-  /** True if members on this machine, stalled or not, show data directories, and none shows the one with this id. */
+  /** True if this machine shows members of the domain, stalled or not, and none with the data directory of this id. */
   readonly showsOnlyOtherDirectories?: (id: string) => boolean;
   /** Decides which nodes may join. */
   readonly authorize: Authorize;

@@ -10,7 +10,9 @@ import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { TransportError } from '../errors.js';
 import type { Keyring } from '../keyring.js';
+import type { Transport } from '../transport.js';
 import { raiseBeacon, readBeacons } from './beacon.js';
+import { listedDirectories } from './directories.js';
 import type { Listing, Obstacle } from './listing.js';
 
 /** A process gives up after so many tries, which take about 1.5 seconds. A node reads its key file every second. */
@@ -78,27 +80,43 @@ interface NetworkProcess {
   readonly isLocal: boolean;
 }
 
+/** The entry of such a process on its machine. */
+interface NetworkEntry {
+  /** What the entry adds to the transport. */
+  readonly shown: Pick<Transport, 'directories'>;
+  /** Takes the entry back. */
+  readonly close: () => void;
+}
+
+const unlisted: NetworkEntry = { shown: {}, close: () => undefined };
+
 /**
- * {@link admit} with a beacon of its own. Returns the function that takes the entry back. Does nothing where the system has
- * no beacons, or for a script or a command that may mean the domain of other machines.
+ * {@link admit} with a beacon of its own. Does nothing where the system has no beacons, or for a script or a command that
+ * may mean the domain of other machines.
  */
-export async function admitToNetwork(listing: Listing, options: NetworkProcess): Promise<() => void> {
+export async function admitToNetwork(listing: Listing, options: NetworkProcess): Promise<NetworkEntry> {
   const { keyring, isObserver, isScript, isLocal } = options;
-  if (process.platform !== 'linux' || (!isLocal && (isObserver || isScript))) return () => undefined;
+  if (process.platform !== 'linux' || (!isLocal && (isObserver || isScript))) return unlisted;
   try {
     return await raiseBeacon(async (beacon) => {
       await admit({ listing, uid: process.geteuid?.(), isObserver, show: (hosts) => beacon.show(hosts) });
-      const unwatch = isObserver
-        ? undefined
-        : keyring?.watch(() => void beacon.show(listing.hosts).catch(() => undefined));
-      return () => {
-        unwatch?.();
-        beacon.close();
+      let isListed = !isObserver;
+      const relist = (): void => {
+        if (isListed) beacon.show(listing.hosts).catch(() => undefined);
+      };
+      const unwatch = keyring?.watch(relist);
+      return {
+        shown: isLocal ? { directories: listedDirectories(listing, relist) } : {},
+        close() {
+          isListed = false;
+          unwatch?.();
+          beacon.close();
+        },
       };
     });
   } catch (error) {
     if (error instanceof TransportError) throw error;
     // these transports also work in a sandbox without /proc or the loopback interface
-    return () => undefined;
+    return unlisted;
   }
 }

@@ -1,7 +1,7 @@
 /**
  * How the nodes of a domain list themselves on their machine. A node's beacon shows its transport, the places where it
- * meets others, the keys that it accepts and the one that it uses, the data directories of its domain, and last the
- * domain's *mark*.
+ * meets others, the keys that it accepts and the one that it uses, whether it is a member and on which data directories,
+ * and last the domain's *mark*.
  */
 import type { Keyring } from '../keyring.js';
 import { hostOf, type Sighting } from './beacon.js';
@@ -21,8 +21,8 @@ const placesShownMax = 4;
 
 /** The entry of one process, and how it reads those of others. */
 export class Listing {
-  /** The ids of the data directories that this node's domain runs on. Empty until the node is a member. */
-  directories: readonly string[] = [];
+  /** The ids of the data directories that this node's domain runs on. Undefined while the node is no member. */
+  directories: readonly string[] | undefined;
 
   /** `places`: where the process meets others, such as a multicast group, or its own address and its seeds. */
   constructor(
@@ -39,8 +39,8 @@ export class Listing {
       ...this.places.slice(0, placesShownMax).map((place) => this.#host('place', place)),
       ...this.#accepted.map((key) => this.#host('accepts', key)),
       this.#host('uses', this.#used),
-      ...this.directories.map((id) => this.#host('directory', id)),
-      ...(this.directories.length > 0 ? [this.#host('has a directory')] : []),
+      ...(this.directories ?? []).map((id) => this.#host('directory', id)),
+      ...(this.directories ? [this.#host('member')] : []),
       this.#host('mark'),
     ];
   }
@@ -72,10 +72,12 @@ export class Listing {
     return this.#shows(node, 'uses', [noKey]) ? 'no key' : 'another key';
   }
 
-  /** True if some of these nodes show directories, and none shows the one with this id. */
-  showOnlyOtherDirectories(nodes: readonly Sighting[], id: string): boolean {
-    const showing = nodes.filter((node) => this.#shows(node, 'has a directory', ['']));
-    return showing.length > 0 && !showing.some((node) => this.#shows(node, 'directory', [id]));
+  /** True if this process would meet members of a running domain, and none of them shows the directory with this id. */
+  showsOnlyOtherDirectories(sightings: readonly Sighting[], id: string): boolean {
+    const members = this.nodesIn(sightings).filter(
+      (node) => this.#shows(node, 'place', this.places) && this.#shows(node, 'member', ['']),
+    );
+    return members.length > 0 && !members.some((node) => this.#shows(node, 'directory', [id]));
   }
 
   get #accepted(): string[] {

@@ -7,10 +7,11 @@
  */
 import { once } from 'node:events';
 import { createServer } from 'node:net';
-import { inspect, isDeepStrictEqual } from 'node:util';
+import { inspect } from 'node:util';
 import { domainTag } from '../addresses.js';
 import { admit } from '../beacons/admission.js';
 import { type Beacon, hostOf, raiseBeacon, readBeacons, socketTable } from '../beacons/beacon.js';
+import { listedDirectories } from '../beacons/directories.js';
 import { meshMagic } from '../connections/handshake.js';
 import { drawShare } from '../encryption/key-agreement.js';
 import { failedTo, messageOf, TransportError } from '../errors.js';
@@ -162,14 +163,7 @@ async function openAt(beacon: Beacon, opening: Opening): Promise<Transport> {
       if (peer === undefined) return rescan() ? lookAtAll(mesh, neighbours) : 'silence';
       return neighbours.own.includes(peer) ? lookAt(mesh, peer) : 'silence';
     },
-    directories: {
-      show(ids) {
-        if (isDeepStrictEqual(ids, listing.directories)) return;
-        listing.directories = ids;
-        relist('the directory');
-      },
-      showOnlyOthers: (id) => rescan() && neighbours.showOnlyOtherDirectories(id),
-    },
+    directories: listedDirectories(listing, () => relist('the directory')),
     get datagramsPending() {
       return mesh.datagramsPending;
     },

@@ -71,11 +71,6 @@ export class Neighbours {
     if (this.identity.keyring === undefined) this.#reviewUsers(nodes);
   }
 
-  /** True if by the last scan the owner's nodes show data directories, and none shows the one with this id. */
-  showOnlyOtherDirectories(id: string): boolean {
-    return this.listing.showOnlyOtherDirectories(this.listing.nodesIn(this.#sightings).filter(this.#isOwn), id);
-  }
-
   /** Throws a {@link TransportError} if this process is root's, and by the last scan only other users run this domain. */
   refuseDomainOfUser(address: string): void {
     const { domain, keyring } = this.identity;

@@ -114,7 +114,7 @@ export function tcp(options: TcpOptions = {}): TransportFactory {
     follow(discovery.endpoints);
     const listing = new Listing('tcp', domain, keyring, [address, ...(await seek()).map(canonicalAddress)]);
     const newcomer = { keyring, isObserver, isScript, isLocal: isLocal && discovery.isOnlyLoopback };
-    const unlist = await admitToNetwork(listing, newcomer).catch(async (error: unknown) => {
+    const entry = await admitToNetwork(listing, newcomer).catch(async (error: unknown) => {
       stop();
       await running.close();
       throw error;
@@ -128,6 +128,7 @@ export function tcp(options: TcpOptions = {}): TransportFactory {
     const isAlone = sources === '';
     return {
       ...running,
+      ...entry.shown,
       isLocal,
       hasRemoteSeeds: !discovery.isOnlyLoopback,
       description:
@@ -138,7 +139,7 @@ export function tcp(options: TcpOptions = {}): TransportFactory {
         return mesh.datagramsPending;
       },
       close(millisMax) {
-        unlist();
+        entry.close();
         stop();
         return running.close(millisMax);
       },

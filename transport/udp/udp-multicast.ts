@@ -77,9 +77,9 @@ export function udpMulticast(options: UdpMulticastOptions = {}): TransportFactor
     const listing = new Listing('udp', domain, keyring, [
       `${formatAddress(multicast.host, multicast.port)} ${on.name}`,
     ]);
-    const unlist = await admitToNetwork(listing, { keyring, isObserver, isScript, isLocal: on.loopback });
+    const entry = await admitToNetwork(listing, { keyring, isObserver, isScript, isLocal: on.loopback });
     const sockets = await openSockets(place).catch((error: unknown) => {
-      unlist();
+      entry.close();
       throw error;
     });
     const { unicast, server } = sockets;
@@ -142,7 +142,7 @@ export function udpMulticast(options: UdpMulticastOptions = {}): TransportFactor
 
     async function close(millisMax?: number): Promise<void> {
       isClosing = true;
-      unlist();
+      entry.close();
       reporter.close();
       await Promise.all([out.close(), streams.close(millisMax)]);
       await Promise.all([membership.close(), closeSocket(unicast)]);
@@ -166,6 +166,7 @@ export function udpMulticast(options: UdpMulticastOptions = {}): TransportFactor
     if (keyring !== undefined) await sleep(introductionMillis);
     return {
       address,
+      ...entry.shown,
       isLocal: on.loopback,
       isLoopback: on.loopback,
       isProtected: keyring !== undefined,

@@ -60,6 +60,7 @@ export function startCore(host: Host, former?: FormerNode): void {
   if (!transport) return;
   const rekeying = (incarnation.rekeying = options.rekey ? rekeyOver(host, transport) : undefined);
   host.clock.start();
+  transport.directories?.show(undefined);
   const share = Math.floor(transport.receiveBufferBytes * windowShare);
   incarnation.core = createNode(
     {

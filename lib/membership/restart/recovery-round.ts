@@ -15,7 +15,7 @@ import { accept, compareBallots, nextBallot, promise, valueToCarry, type Ballot 
 import { log, unicast, jittered, multicast, wake, type Control } from '../control.js';
 import { hasJoined, tail } from '../config-change-log.js';
 import { applyChange, applyConfigChange, Draft } from '../config-change.js';
-import { awaitsRefusal, unheardNeighbour } from '../directories.js';
+import { awaitRunningDomain, unheardNeighbour } from '../directories.js';
 import { isQuorate } from '../suspicion.js';
 import { awaitsLeases, noteProposal } from '../lease.js';
 import { isRunning } from '../meeting.js';
@@ -42,7 +42,8 @@ export function runRecoveryRound(m: Control, now: Millis): void {
   if (config === null || m.phase.kind === 'over') return;
   if (!isOutside(m) && votersOf(config) === 0 && !isForming(m, config)) return stepOutToCall(m, recovered, now);
   if (isQuorate(m)) return rest(recovered, now);
-  if (!isCalling(m) || (m.phase.kind === 'discovering' && awaitsRefusal(m))) return;
+  if (!isCalling(m)) return;
+  awaitRunningDomain(m, recovered, now);
   // the node has inherited the news that it was let in
   if (isOutside(m) && nodeOf(config, m.id))
     return takeConfigSnapshot(m, { config, configChanges: recovered.configChanges, ledger: m.ledger }, now);

@@ -56,21 +56,29 @@ secondTier.serial('a refused project keeps its older data, and does not displace
   t.like(await call(await start('teas', { directory: teas }), 'fetch bob'), { value: 'in' });
 });
 
-secondTier.serial('a project with older data does not displace one that stalls', async (t) => {
-  const { join: start, run, books, teas } = projects(t);
-  const earlier = await start('teas', { directory: teas });
-  await call(earlier, 'set bob in');
-  await kill(earlier);
-  const first = await start('books', { directory: books });
-  await call(first, 'set ann in');
-  first.child.kill('SIGSTOP');
-  const outcome = outcomeOf(run('teas', { directory: teas }));
-  // enough time to recover the older data, if the newcomer tried
-  await Promise.race([outcome, sleep(4000)]);
-  first.child.kill('SIGCONT');
-  t.is(await outcome, 'DomainRefused');
-  t.like(await call(first, 'fetch ann'), { value: 'in' });
-});
+const stallingProjects = {
+  'on the default transport': { setup: {}, hasDirectory: true },
+  'over UDP multicast': { setup: { over: 'udp', insecure: true }, hasDirectory: true },
+  'without a directory': { setup: {}, hasDirectory: false },
+} as const;
+
+for (const [how, { setup, hasDirectory }] of Object.entries(stallingProjects)) {
+  secondTier.serial(`a project with older data does not displace one that stalls ${how}`, async (t) => {
+    const { join: start, run, books, teas } = projects(t, setup);
+    const earlier = await start('teas', { directory: teas });
+    await call(earlier, 'set bob in');
+    await kill(earlier);
+    const first = await start('books', hasDirectory ? { directory: books } : {});
+    await call(first, 'set ann in');
+    first.child.kill('SIGSTOP');
+    const outcome = outcomeOf(run('teas', { directory: teas }));
+    // enough time to recover the older data, if the newcomer tried
+    await Promise.race([outcome, sleep(3000)]);
+    first.child.kill('SIGCONT');
+    t.is(await outcome, 'DomainRefused');
+    t.like(await call(first, 'fetch ann'), { value: 'in' });
+  });
+}
 
 secondTier.serial('a copy of the directory is another one', async (t) => {
   const { join: start, run, books, teas } = projects(t);
