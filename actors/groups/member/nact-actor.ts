@@ -1,6 +1,6 @@
 /**
- * Makes nact's functions on a member's actor act on the group. All members share these functions, since a node may have
- * thousands.
+ * Overrides `dispatch`, `stop` and `reset` of a member's nact actor, so that they act on the group. All members share
+ * the same three functions, since a node may have thousands of members.
  */
 import type { LocalMember } from '../host/local-member.js';
 import type { NactActor, NactParent } from '../host/nact/nact-internals.js';
@@ -16,7 +16,7 @@ export function patchActor(actor: NactActor): void {
   actor.reset = reset;
 }
 
-/** The actors of a node whose `stop` makes the members below them leave. It is an extension of the node. */
+/** The actors of a node whose `stop` makes the members below them leave. Kept in `host.extensions`. */
 class WrappedAncestors extends WeakSet<NactParent> {}
 
 /**

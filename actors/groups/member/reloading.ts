@@ -12,7 +12,7 @@ export function livingMember({ members }: Host, group: string): LocalMember | un
   return members.successors.get(group) ?? (member && !isLeaving(member) ? member : undefined);
 }
 
-/** How a member takes other code, and the props that a reload must not change. It is an extension of the member. */
+/** How a member takes other code, and the props that a reload must not change. Kept in `member.extensions`. */
 class Reloadable {
   constructor(
     readonly kind: object,
@@ -44,7 +44,7 @@ export class Reloads<Code> {
   }
 }
 
-/** The props that are no code. */
+/** The props that a reload must not change: all but functions and the initial state. */
 type Fixed = Readonly<Record<string, unknown>>;
 
 function fixedIn(props: { initialState?: unknown; codec?: { name: string }; previous?: object }): Fixed {
@@ -54,8 +54,8 @@ function fixedIn(props: { initialState?: unknown; codec?: { name: string }; prev
 }
 
 /**
- * Changes a member's code behind what its mailbox holds now, so that a replay ends with the code that began it. The
- * snapshot keeps a later replay from giving the old messages to the new function.
+ * Replaces a member's code once all that is in its mailbox now has been applied, so that a log replay in progress
+ * finishes with the old code. The snapshot keeps a later replay from giving the old messages to the new function.
  */
 export function replaceCode(
   member: LocalMember,

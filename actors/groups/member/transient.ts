@@ -1,5 +1,6 @@
 /**
- * The key of an internal prop of replicated actors. If it is true, later messages soon replace what the state holds. Its
- * messages then count as no writes when two domains meet, so a front end that starts first does not keep its servers out.
+ * The key of an internal prop of replicated actors. If the prop is true, the state is soft: later messages soon
+ * overwrite it. When two domains of the same name meet, the one with writes wins, and the messages of such an actor do
+ * not count as writes. So a front end that has started first does not win against its servers.
  */
 export const transient = Symbol('transient');

@@ -1,6 +1,6 @@
 /**
- * The user's calls of `flush()`, and the losses that they report. Such a flush waits for stability, and changes no
- * view.
+ * The user's calls of `flush()`, and the losses that they report. Such a flush waits until messages are stable
+ * (received by every member). It is not the flush of a view change.
  *
  * A flush covers all that its member has sent and delivered before. If some of that is lost, or may be, the next flush
  * rejects, even if it begins long afterwards. It does so once: later flushes cover only later messages.
@@ -31,7 +31,7 @@ export function beginFlush(member: LocalMember, done: Deferred): number | undefi
   return token;
 }
 
-/** The group says that all before this flush is stable, as far as it is part of the present membership. */
+/** Called when the core reports that all messages of the present membership before this flush are stable. */
 export function settleFlush(member: LocalMember, token: number): void {
   const done = member.flushes.pending.get(token);
   member.flushes.pending.delete(token);
@@ -45,7 +45,7 @@ function reportLoss(member: LocalMember, token: number, done: Deferred): boolean
   const [loss] = losses;
   if (!account || !loss) return false;
   const error = new FlushFailed(member.group, loss.why);
-  // flushes that begin before any caller can know cover the loss too
+  // the loss is cleared a microtask later, so that flushes begun before a caller sees the rejection fail too
   void Promise.resolve().then(() => {
     if (losses.includes(account.loss)) account.loss = undefined;
     if (losses.includes(account.drop)) account.drop = undefined;
@@ -81,7 +81,7 @@ export function noteUnsettled(member: LocalMember, senders: readonly NodeId[]): 
 /** The member's node has begun a new incarnation. Call this before its membership ends. */
 export function noteAway(member: LocalMember): void {
   const { viewInfo, position } = member.replica;
-  // in a component, the merge brings everything back
+  // a partitionable group loses nothing: its state is merged later
   if (viewInfo && !member.merging && (position > 0 || member.settings.order !== 'total'))
     accountOf(member).view = viewInfo;
 }
@@ -91,7 +91,9 @@ export function noteBegunAnew(member: LocalMember): void {
   if (member.flushes.account?.view) noteLoss(member, 'its node was excluded, and the group has begun anew');
 }
 
-/** The member has the first view of a membership. Checks whether that continues what it had before. */
+/**
+ * The member has the first view of a membership. Notes a loss unless the view continues the history of the last one.
+ */
 export function noteBack(member: LocalMember, view: ViewInfo): void {
   const { account } = member.flushes;
   if (!account) return;
@@ -108,14 +110,17 @@ export function noteBack(member: LocalMember, view: ViewInfo): void {
   if (account.covered?.isRejected) account.covered = undefined;
 }
 
-/** Rejects all flushes, held ones too: the member is gone, or its node has begun a new incarnation. */
+/**
+ * Rejects all flushes, including those not yet passed to the core: the member is gone, or its node has begun a new
+ * incarnation.
+ */
 export function endFlushes(member: LocalMember, why: Error): void {
   for (const flush of member.flushes.pending.values()) flush.reject(why);
   if (member.flushes.pending.size > 0) noteRejected(member);
   member.flushes.pending.clear();
 }
 
-/** Rejects the flushes that the core knows of. Those that the member still holds back count from its next membership. */
+/** Rejects the flushes that the core knows of. Those still queued at the member go on in its next membership. */
 export function endToldFlushes(member: LocalMember, why: Error): void {
   if (member.flushes.pending.size === 0) return;
   const held = new Set(member.sending.held.flatMap((event) => (event.kind === 'flush' ? [event.token] : [])));
@@ -127,7 +132,9 @@ export function endToldFlushes(member: LocalMember, why: Error): void {
   if (member.flushes.pending.size === 0) noteRejected(member);
 }
 
-/** The last flush has said that all before it may be lost. Unless the member has sent more, no other needs to. */
+/**
+ * The last flush was rejected, which reports a possible loss. Later flushes repeat that only if more was sent since.
+ */
 function noteRejected(member: LocalMember): void {
   const account = accountOf(member);
   const { covered } = account;

@@ -1,6 +1,6 @@
 /**
- * Holds the results of reads under a lease until all members have what they show on disk (N6). A durable group resumes
- * from the log of any member of its last view, so until then a crash of the others can take that state back.
+ * Delays the result of a leased read until every member has the state that it shows on disk. A durable group may
+ * recover from the write-ahead log of any member of its last view, so until then a crash can roll that state back (N6).
  */
 import type { LocalMember } from '../../host/local-member.js';
 import type { HistoryPoint } from '../../host/replica/replica.js';
@@ -32,7 +32,7 @@ export function releaseReads({ replica }: LocalMember, onDisks: HistoryPoint): v
   for (const { done } of released ?? []) done.resolve();
 }
 
-/** Called when the membership ends. It will never hear whether these states have reached the disks. */
+/** Called when the membership ends: the member will never learn whether these states have reached all disks. */
 export function failHeldReads({ replica }: LocalMember, why: Error): void {
   for (const { done } of replica.output.heldReads?.splice(0) ?? []) done.reject(why);
 }

@@ -1,6 +1,7 @@
 /**
  * The *output commit*: a member applies a message early, but some results must not reach the outside world before the
- * group cannot lose that message any more. They wait, and this file lets them go when the core reports progress.
+ * group cannot lose that message any more. They wait, and this file releases them when the core (the protocol in lib/)
+ * reports progress. A *receipt* is what `multicast` returns.
  *
  *   result                                   waits until its cause is     waits in
  *   a receipt's `stable`                     at every member              the outbox (queues/receipts.ts)
@@ -9,8 +10,11 @@
  *   `ctx.send` to another group              on every member's disk       the relay (composing/relay.ts)
  *   `ctx.send` to an ordinary actor          on every member's disk       composing/actor-sends.ts
  *
- * Only a durable group has disks to wait for. Its replies to `ask` wait too, but in the core, which sends them: see
- * `answerClient` in lib/requests/serving.ts. The core also decides when a `flush()` is done, and flushes.ts tells the caller.
+ * Only a durable group has disks to wait for. In any other group a send to another group waits until every member has
+ * its cause, and reads and sends to ordinary actors do not wait here.
+ *
+ * A durable group's replies to `ask` wait for the disks too, but in the core, which sends them: see `answerClient` in
+ * lib/requests/serving.ts. The core also decides when a `flush()` is done, and flushes.ts tells the caller.
  */
 import type { LocalMember } from '../../host/local-member.js';
 import type { HistoryPoint } from '../../host/replica/replica.js';
@@ -20,7 +24,7 @@ import { noteSynced } from '../composing/relay.js';
 import { tellUpTo } from '../composing/actor-sends.js';
 import { failHeldReads, releaseReads } from './held-reads.js';
 
-/** Every member has this member's own multicasts up to this number. */
+/** Called when every member has received this member's multicasts up to this number. */
 export function releaseStable({ outbox, stream }: LocalMember, number: number): void {
   if (number <= outbox.stable) return;
   noteStable(outbox, number);
@@ -35,7 +39,7 @@ export function releaseDurable(member: LocalMember, point: HistoryPoint): void {
   tellUpTo(member, point.position);
 }
 
-/** The member has left in good order. It will hear of no more progress, and no other replica makes its sends to actors. */
+/** Called after a graceful leave. Dispatches the waiting sends to ordinary actors, since no other replica will. */
 export function releaseAtLeave(member: LocalMember): void {
   tellUpTo(member, Infinity);
 }

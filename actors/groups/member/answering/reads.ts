@@ -1,5 +1,6 @@
 /**
- * Answers reads. A read waits until the state has what its caller has sent and what was delivered when it was called.
+ * Answers local reads. A read waits until the state includes the multicasts that this member had sent (read your
+ * writes), and those that had been delivered to it, when the read was called.
  */
 import { hasReached, placed, type ReadIndex } from '../../../../lib/group/leased-reads.js';
 import { wedgedFor } from '../../../../lib/inspection/inspect.js';
@@ -21,7 +22,10 @@ export function answerReads(member: LocalMember): void {
   }
 }
 
-/** Once the core has delivered what it held at the call, the read waits for the mailbox as it is then. */
+/**
+ * Resolves a leased read's index once the core has delivered the multicasts that it was buffering at the call. The read
+ * then waits for all that is in the mailbox at that moment.
+ */
 function place({ host, group, mailbox }: LocalMember, waiter: Waiter, index: ReadIndex): void {
   if (host.incarnation.core) waiter.index = placed(host.incarnation.core, group, index);
   if (waiter.index !== index) waiter.enqueued = mailbox.enqueued;

@@ -46,7 +46,7 @@ function seedOf(reason: CallReason, me: ViewMember): string {
   return `${view.domain} ${view.groupId} ${position > 0 ? position : `${from.id}:${message}`}`;
 }
 
-/** The request or question that the message brings; null for any other call. */
+/** The header of the request or `ask` that the message came with; null for any other call. */
 function requestOf(reason: CallReason): RequestHead | null {
   return 'request' in reason ? reason.request : null;
 }
@@ -166,14 +166,14 @@ class CallContext implements ReplicatedContext<unknown> {
     else dispatch(this.sender, copyOfValue(value));
   }
 
-  /** A replay sends no reply, but compares it with the logged one. */
+  /** A log replay sends no reply, but records its hash for comparison with the logged one. */
   #replyAgain(value: unknown): void {
     if (this.#replied || !isRecorded(this.#member.replica.comparing)) return;
     this.#replied = true;
     try {
       this.#note(encodedReply(this.#member, value));
     } catch (error) {
-      // it has thrown the first time too, if the caller wanted a reply
+      // rethrows only if the log says that the original call threw too
       const wal = this.#member.host.disk?.wals.get(this.#member.group);
       if ((wal?.current ?? wal?.draft)?.cursor.thrown.has(this.position)) throw error;
     }
@@ -184,7 +184,7 @@ class CallContext implements ReplicatedContext<unknown> {
     if (call === this && !this.#isPersonal && isRecorded(comparing)) noteReply(comparing, this.position, reply);
   }
 
-  // getters, so that a function may take them apart: `(state, message, { send }) => ...`
+  // getters, so that a function may destructure them: `(state, message, { send }) => ...`
   get send(): ReplicatedContext['send'] {
     const cause = 'view' in this.#reason ? this.#reason : undefined;
     return (target, message) => stageSend(this.#member, this.#stagedFor('send'), target, message, cause);
@@ -219,14 +219,14 @@ export function directOf({ group, mailbox, replica }: LocalMember): Direct {
 }
 
 /**
- * The member whose state a call works on. That behind `ctx.self` has another state, or none, while the call completes
- * the copy of an earlier incarnation (rule H3).
+ * The member whose state a call works on. It differs from the member behind `ctx.self` while the call applies the last
+ * undelivered messages to the state of an earlier incarnation (rule H3).
  */
 export function memberOfCall(ctx: Pick<Context, 'self'>): LocalMember {
   return CallContext.memberOf(ctx as CallContext);
 }
 
-/** The request or question that a call is for; null for any other call. */
+/** The header of the request or `ask` that a call is for; null for any other call. */
 export function requestOfCall(ctx: Pick<Context, 'self'>): RequestHead | null {
   return CallContext.requestOf(ctx as CallContext);
 }

@@ -7,7 +7,7 @@ import type { NactActor, NactParent, NactRef } from '../../host/nact/nact-intern
 import { logFieldsOf } from '../../host/registry.js';
 import type { Taken } from '../../queues/mailbox.js';
 
-/** The item at which a member threw, by the context that its supervisor gets. */
+/** The mailbox item at which a member threw, keyed by the supervision context that `onCrash` gets. */
 export const items = new WeakMap<object, Taken>();
 
 /**

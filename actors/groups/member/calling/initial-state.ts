@@ -1,4 +1,4 @@
-/** The state with which the bootstrapper of a group or a plain member begins. */
+/** The initial state of a plain (unreplicated) member, or of the member that bootstraps a replicated group. */
 import { copyOfValue } from '../../../storage/codec/copying.js';
 import { sizeOf } from '../../../storage/codec/snapshot.js';
 import { ifPossible } from '../../../storage/disk/failures.js';

@@ -1,4 +1,7 @@
-/** Shows a function that waits for its disk which messages come next. They are a guess: it must not act on them. */
+/**
+ * Read-ahead: shows a function that is waiting for the disk which messages come next, so that it can prefetch their
+ * data. The list is only a hint, and must not influence the state.
+ */
 import type { Deliveries, Delivery } from '../../../../lib/events.js';
 import { takeOne } from '../../../../lib/multicasts/deliveries.js';
 import { kindOf, kindSent } from '../../../storage/codec/internal.js';
@@ -8,7 +11,7 @@ import { decodePart } from '../../../storage/codec/values.js';
 import type { LocalMember } from '../../host/local-member.js';
 import { decodePayload, isInternal } from '../../messages/payload.js';
 
-/** So much is decoded at a time. */
+/** The most that one call decodes. */
 const peekMax = { messages: 256, bytes: 1024 * 1024 };
 
 /** The next messages after this one. Undefined stands for one that is not for the function, or cannot be read yet. */

@@ -1,4 +1,4 @@
-/** Applies a view or a message for the state alone: there are no events, replies or receipts. */
+/** Applies a view or a message to the state only, as in a log replay: there are no events, replies or receipts. */
 import { must } from '../../../../lib/assert.js';
 import type { Delivery, ViewInfo } from '../../../../lib/events.js';
 import { call, isPromise } from '../../host/callbacks/calls.js';
@@ -14,7 +14,7 @@ import { applySwitch, isSwitch } from '../versions/switching.js';
 import { takeHold } from '../composing/hold.js';
 import { commitCall } from './outcome.js';
 
-/** Calls `onView` for the member's current view. Throws or rejects as that does. */
+/** Calls `onView` for the member's current view, and passes on its error or rejection. */
 export function applyView(member: LocalMember, info: ViewInfo): Promise<void> | undefined {
   const { behavior, replica } = member;
   const { view, state } = replica;
@@ -24,7 +24,7 @@ export function applyView(member: LocalMember, info: ViewInfo): Promise<void> | 
   return adopt(member, result, () => state);
 }
 
-/** Calls the actor's function. Throws or rejects as that does. */
+/** Calls the actor's function, and passes on its error or rejection. */
 export function applyMessage(member: LocalMember, item: Delivery): Promise<void> | undefined {
   if (item.request?.repeated) return undefined;
   if (isSwitch(item)) return applySwitch(member, item);
@@ -45,7 +45,10 @@ export function applyMessage(member: LocalMember, item: Delivery): Promise<void>
   }
 }
 
-/** The message that a multicast brings the actor's function, or `noMessage`. Call it once. Throws {@link NotDecodable}. */
+/**
+ * The message that a multicast brings the actor's function, or `noMessage`. Call it once for each multicast: it
+ * advances timers and deduplication counters. Throws {@link NotDecodable}.
+ */
 export function messageIn(member: LocalMember, item: Delivery): unknown {
   if (member.replica.failed) noteRetried(member, member.replica.failed, item);
   return isIndirect(item) ? takeIndirect(member, item) : decodePayload(member, item);

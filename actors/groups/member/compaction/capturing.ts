@@ -1,4 +1,7 @@
-/** Copies a stored state for a snapshot. The rows' values are shared with the copy, so that is quick. */
+/**
+ * Captures a shard's stored rows for a snapshot. A *tablet* is one replica's rows: recent changes in memory, over a
+ * *volume* in an embedded database. The capture shares the rows' values with the tablet, so it is quick.
+ */
 import { CheckpointState } from '../../host/wal/checkpoint-state.js';
 import type { LocalMember } from '../../host/local-member.js';
 import { append, type WriteAheadLog, type OpenLog } from '../../host/wal/write-ahead-log.js';
@@ -10,7 +13,10 @@ export function hasTablets({ isDurable, host, group, replica }: LocalMember): bo
   return isDurable && host.shards.routes.has(group) && isStored(replica.state);
 }
 
-/** Names the state's volumes in the draft, and returns the copy to encode. Notes what to flush. Throws `DiskFailed`. */
+/**
+ * Records the state's volumes in the draft (the next log), notes which changes to flush to them, and returns the copy
+ * to encode. Throws `DiskFailed`.
+ */
 export function captureState({ host, replica }: LocalMember, wal: WriteAheadLog, draft: OpenLog): unknown {
   const { state, position } = replica;
   const checkpoints = (wal.checkpoints ??= new CheckpointState());
@@ -29,12 +35,12 @@ export function captureState({ host, replica }: LocalMember, wal: WriteAheadLog,
   checkpoints.counted = [...captured.keys()];
   checkpoints.isEncoding = true;
   if (checkpoints.isFlushing) return copy;
-  // a parting's volumes are for the child to write
+  // the volumes of shards that are being split off are written by their new group
   const served = new Set(servedTablets(state));
   const tablets = new Map([...captured].filter(([data, { changes }]) => served.has(data) && changes.size > 0));
   const isFlushed = tablets.size > 0 && (checkpoints.wantsFlush || checkpoints.capture !== undefined);
   checkpoints.capture = isFlushed ? { log: draft, position, tablets } : undefined;
-  // a small group keeps its rows in its log for good
+  // a group with few rows gets no volume, and keeps them in its snapshots
   checkpoints.isLogStale = tablets.size > 0 && (volumes.length > 0 || !checkpoints.wantsSnapshot);
   checkpoints.wantsSnapshot = false;
   checkpoints.wantsFlush = false;

@@ -1,8 +1,9 @@
 /**
- * Decides when a group with stored rows takes a *checkpoint*: a snapshot, and then a flush of the changes in it (rules
- * CP5 and CP6). Once its log holds neither messages nor flushed changes, it runs no timer.
+ * Decides when a shard with stored rows takes a *checkpoint*: a snapshot that begins a new write-ahead log, and then a
+ * *flush* of the snapshot's changed rows to their *volumes*, the on-disk tables (rules CP5 and CP6). Once the log holds
+ * neither messages nor changes that are already flushed, no timer runs.
  *
- * Invariant: an actor is slowed only for work that goes on without any actor.
+ * Invariant: backpressure slows an actor only for work that can finish without any actor, so it cannot deadlock.
  */
 import { must } from '../../../../lib/assert.js';
 import { isSettled } from '../../../../lib/member-phase.js';
@@ -18,18 +19,21 @@ import { flushCapture } from './flushing.js';
 import { trySnapshot } from './snapshots.js';
 import { volumesOf } from './volume-users.js';
 
-/** The shares of `limits.cacheBytesMax` at which changes are flushed, and at which writers wait for that. */
+/** The fractions of `limits.cacheBytesMax` at which dirty rows are flushed, and at which writers are throttled. */
 const dirtyShare = { flush: 3 / 8, slow: 5 / 8 };
 /** A group with fewer bytes of rows needs no store, and a smaller log is quick to replay. */
 const smallBytes = 512 * 1024;
 /** A larger log is replaced after this time without messages, in milliseconds. */
 const quietMillis = 1000;
-/** Any log with messages is replaced after this time. Without the engine, each snapshot holds all rows. */
+/** Any log with messages is replaced after this time. Without the storage engine, each snapshot holds all rows. */
 const ageMillis = { usual: 30_000, withoutEngine: 600_000 };
-/** A flush that waits for others tries again this often. It clones after a time, which is short if writers wait. */
+/**
+ * While others need a volume unchanged, its flush retries at this interval. After `most`, or from `slowed` on if
+ * writers are throttled, the flush clones the volume instead.
+ */
 const sharedMillis = { retry: 250, slowed: 3000, most: 60_000 };
 const cloneBytesPerMilli = 100_000;
-/** Meanwhile a slowed actor runs in one of so many milliseconds: the others may be waiting for it. */
+/** During that wait a throttled actor still runs once in about so many milliseconds: the others may depend on it. */
 const trickleMillis = { slowed: 10, full: 200 };
 
 /** A member that serves a stored state. */
@@ -45,7 +49,7 @@ function keeperOf(member: LocalMember): Keeper | undefined {
   const wal = disk?.wals.get(member.group);
   if (!disk || !wal?.current || wal.isOver || wal.incarnation !== incarnation) return undefined;
   if (!isSettled(member) || !hasTablets(member)) return undefined;
-  // the first weighing must find all that is inherited
+  // waits for the conversion, so that the first count of dirty bytes includes all rows that the state came with
   if (!wal.checkpoints && isConverting(member.replica.state)) return undefined;
   return { member, wal, stores: disk.stores, checkpoints: (wal.checkpoints ??= new CheckpointState()) };
 }
@@ -58,7 +62,7 @@ function dirtyBytesOf({ member: { host, replica } }: Keeper): number {
   return totalOf(host.shards.tablets, servedTablets(replica.state), 'dirtyBytes');
 }
 
-/** Compares the node's changes with its budget. Above that, each group that has its share of them flushes. */
+/** Compares the node's dirty bytes with its budget. Above the budget, each group with at least its share flushes. */
 export function weighChanges(host: Host): void {
   const weighed = keepersOf(host).map((keeper) => ({ ...keeper, bytes: dirtyBytesOf(keeper) }));
   const total = weighed.reduce((sum, { bytes }) => sum + bytes, 0);
@@ -77,7 +81,7 @@ export function weighChanges(host: Host): void {
   }
 }
 
-/** True if the actor is to apply nothing for a moment, since flushes have fallen behind. */
+/** Backpressure: true if the actor has to pause for a moment, because flushes have fallen behind. */
 export function awaitsFlush({ host, group }: LocalMember): boolean {
   const wal = host.disk?.wals.get(group);
   if (!wal?.checkpoints?.isSlowed || wal.isOver) return false;
@@ -96,7 +100,7 @@ export function reviewCheckpoints(member: LocalMember): void {
   const { capture, isFlushing, wantsSnapshot, timers } = checkpoints;
   if (isFlushing || wal.draft) return;
   if (!capture) checkpoints.sharedSince = Infinity;
-  // its snapshot has failed, or was replaced during a flush
+  // the capture's snapshot has failed, or was replaced during a flush
   if (capture && capture.log !== wal.current) checkpoints.capture = undefined;
   else if (capture && wal.durable >= capture.position && !timers.shared) return beginFlush(keeper, capture);
   if (wantsSnapshot && trySnapshot(member, wal)) return schedule(member);
@@ -109,12 +113,12 @@ function noteNewLog({ member, wal, stores, checkpoints }: Keeper): void {
   stores.sweepSoon(familyOf(member.group));
   if (!isFirst) return;
   checkpoints.counted = tabletsIn(member.replica.state);
-  // a state may come with any amount of changes
+  // a transferred or recovered state may have any amount of unflushed changes
   checkpoints.isLogStale = servedTablets(member.replica.state).some(({ changes }) => changes.size > 0);
   void Promise.resolve().then(() => weighChanges(member.host));
 }
 
-/** Sets the timers by which messages and flushed changes leave the log. */
+/** Sets the timers for the next snapshot, which removes messages and flushed changes from the log. */
 function watchLog(keeper: Keeper): void {
   const { wal, stores, checkpoints } = keeper;
   const { timers } = checkpoints;
@@ -149,7 +153,9 @@ function setTimer(keeper: Keeper, name: keyof CheckpointState['timers'], millis:
   checkpoints.timers[name] = member.host.runtime.after(millis, fire, 'background');
 }
 
-/** How long a flush waits for others before it clones. Slowed writers wait about as long as the clone would take. */
+/**
+ * How long a flush waits for a shared volume before cloning it. With throttled writers, about as long as a clone takes.
+ */
 function patienceOf({ member, checkpoints }: Keeper, { tablets }: Capture): number {
   if (!checkpoints.isSlowed) return sharedMillis.most;
   const bytes = totalOf(member.host.shards.tablets, tablets.keys(), 'bytes');
@@ -185,7 +191,7 @@ function awaitOthers(keeper: Keeper): void {
   const { host } = keeper.member;
   keeper.checkpoints.sharedSince = Math.min(keeper.checkpoints.sharedSince, host.runtime.now());
   setTimer(keeper, 'shared', sharedMillis.retry, () => weighChanges(host));
-  // a parent's log names the volumes of a dropped parting until its next snapshot
+  // after a split, the parent's log refers to the volumes of the departed shards until its next snapshot
   for (const { member, wal, checkpoints } of keepersOf(host)) {
     const needed = new Set(volumesOf(member).map(volumeKey));
     if (wal.draft || wal.current?.cursor.volumes.every((name) => needed.has(volumeKey(name)))) continue;

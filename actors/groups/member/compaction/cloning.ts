@@ -1,4 +1,7 @@
-/** Reads all rows of a tablet or a volume, and clones a volume. */
+/**
+ * Reads all rows of a *tablet* (one replica's rows of a shard) or of its *volume* (their copy on disk), and clones a
+ * volume.
+ */
 import { DiskFailed } from '../../../storage/disk/disk-failed.js';
 import type { FrozenTablet } from '../../../storage/store/tablet-types.js';
 import { type KeyRange, restOf, type Row, type Volume } from '../../../storage/store/volume.js';

@@ -1,7 +1,8 @@
 /**
- * Writes the changes that the current log's snapshot has into the volumes (rule CP1).
+ * The second half of a checkpoint: writes the changed rows in the current log's snapshot to their *volumes*, the
+ * on-disk tables under a shard's *tablets* (rule CP1).
  *
- * Invariant: no volume is written while another log, member or fetch needs it as it is (rule CP3).
+ * Invariant: no volume is written while another log, member or state transfer needs it unchanged (rule CP3).
  */
 import { must } from '../../../../lib/assert.js';
 import { asideEnd, familyOf } from '../../../storage/disk/names.js';
@@ -16,18 +17,18 @@ import type { Volume, VolumeName } from '../../../storage/store/volume.js';
 import { copyRows } from './cloning.js';
 import { volumesOf } from './volume-users.js';
 
-/** One run over a capture. */
+/** One attempt to flush the changes that a snapshot has captured. */
 export interface Flush {
   readonly member: LocalMember;
   readonly wal: WriteAheadLog;
   readonly stores: Stores;
-  /** True if it copies the volumes that others need, and does not wait for those. */
+  /** True to clone the volumes that others need unchanged, instead of waiting for them. */
   readonly clones: boolean;
   /** Is called after each tablet. */
   readonly progress: () => void;
 }
 
-/** Flushes the tablets of a capture, and takes them out of it. Those that have to wait stay. */
+/** Flushes the tablets of a capture, and removes each from it. Tablets that wait for a shared volume remain. */
 export async function flushCapture(flush: Flush, { tablets }: Capture): Promise<void> {
   const { member, wal, stores } = flush;
   const own = must(wal.current, 'the log of a flush').writer.path;
@@ -35,7 +36,7 @@ export async function flushCapture(flush: Flush, { tablets }: Capture): Promise<
   const others = [...member.host.members.values()].filter((each) => each !== member);
   const drafted = stores.drafted(wal.draft?.writer);
   const keysOf = (names: readonly VolumeName[]) => new Set(names.map(volumeKey));
-  // whoever comes later starts from this log or these tablets, and so has these changes
+  // later users of a volume start from this log or these tablets, so they have these changes already
   const shared = keysOf([...logs.flatMap(({ volumes = [] }) => volumes), ...drafted, ...others.flatMap(volumesOf)]);
   const setAside = keysOf(logs.flatMap(({ path, volumes = [] }) => (asideEnd.test(path) ? volumes : [])));
   const waiting = tablets.entries();

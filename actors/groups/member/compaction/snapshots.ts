@@ -1,6 +1,7 @@
 /**
- * Log compaction. A snapshot begins a new log at some point of the order. The actor encodes its state when it reaches
- * that point, as it does for a joiner. Meanwhile the old log goes on, so messages still become durable.
+ * Log compaction. A snapshot begins a new write-ahead log at some point of the total order. The new log is a *draft*
+ * until the snapshot is complete, and is then *published*: it replaces the old one. The actor encodes its state when it
+ * reaches that point, as it does for a joiner. Meanwhile the old log goes on, so messages still become durable.
  */
 import { createHash } from 'node:crypto';
 import { servedAt, type Cursor } from '../../../../lib/durable/cursor.js';
@@ -25,11 +26,14 @@ const snapshotEveryMin = 1000;
  * took.
  */
 const logMillisMin = 2000;
-/** Logs that name volumes divide this number of messages, since a replay may have to read rows for each. */
+/**
+ * The same for logs of shards with rows on disk. It is lower, since a replay may have to read rows for each message.
+ */
 const storedMessagesMax = 10_000;
 /**
- * When the messages in all logs of a node have this many bytes, each log with its share of them is replaced, unless
- * its snapshot is larger. They then stay below twice as many. A log adds them up after each step of its own.
+ * When the messages in all logs of a node reach this many bytes, each log with at least its share is compacted, unless
+ * its snapshot is larger than its messages. The total then stays below twice this limit. A log recomputes the total
+ * whenever it has grown by `weighBytes`.
  */
 const messageBytesMax = 32 * 1024 * 1024;
 const weighBytes = 64 * 1024;
@@ -71,7 +75,7 @@ export function trySnapshot(member: LocalMember, wal: WriteAheadLog): boolean {
   return true;
 }
 
-/** Resolves when the log has none of the messages so far. With false, if the membership ends or the snapshot fails. */
+/** Resolves with true once a snapshot covers all messages so far, or with false if the membership ends or it fails. */
 export async function checkpointNow(member: LocalMember): Promise<boolean> {
   const wal = member.host.disk?.wals.get(member.group);
   if (!wal) return false;
@@ -101,8 +105,8 @@ export function snapshotSoon(member: LocalMember): void {
 }
 
 /**
- * Begins the last snapshot of a member that has left in good order; false if it takes none. The next start then applies
- * no message again, and so may bring another version of the function.
+ * Begins the last snapshot of a member that has left gracefully; false if it takes none. The next start then applies no
+ * message again, and so may bring another version of the function.
  */
 export function snapshotAtEnd(member: LocalMember, wal: WriteAheadLog): boolean {
   if (!wantsLastSnapshot(member, wal)) return false;
@@ -148,7 +152,7 @@ function beginDraft({ host, codec }: LocalMember, wal: WriteAheadLog, at: Snapsh
   return draft;
 }
 
-/** Writes the actor's state into the draft, and publishes that. Returns what the actor has to wait for. */
+/** Writes the actor's state into the draft, and publishes the draft. The actor has to wait for a returned promise. */
 export function addState(member: LocalMember, wal: WriteAheadLog, draft: OpenLog): Promise<void> | undefined {
   if (wal.isOver || !hasState(member)) return undefined;
   const encoded = encode(member, wal, draft);
@@ -207,7 +211,7 @@ async function encode(member: LocalMember, wal: WriteAheadLog, draft: OpenLog): 
       append(draft, { kind: 'chunk', last, body: chunk });
       if (last) return true;
       if (draft.writer.pendingBytes >= sliceBytes) await draft.writer.sync();
-      // small rows take a quarter of a second for one slice
+      // yields after each chunk: with small rows, `sliceBytes` would block the event loop for a quarter of a second
       else if (copy) await nextRound(member.host.runtime.scheduler);
     }
   } finally {

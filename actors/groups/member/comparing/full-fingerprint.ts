@@ -1,4 +1,4 @@
-/** The fingerprint of a whole state, in steps. */
+/** Computes the fingerprint of a whole state, in slices that do not block the event loop. */
 import { hashOfText, mixed, printsOf } from '../../../storage/codec/fingerprint.js';
 import { contentOf } from '../../../storage/codec/snapshot.js';
 import type { LocalMember } from '../../host/local-member.js';
@@ -8,7 +8,10 @@ import type { Summary } from '../../../storage/store/volume.js';
 import { allComparedIn, isOpaque } from './recording.js';
 import { isSettled } from '../../../../lib/member-phase.js';
 
-/** That of the state now. Unless that is opaque, the actor has to wait for it. Rejects as the user's functions throw. */
+/**
+ * The fingerprint of the present state. The actor must wait for it, unless it is taken of the user's `snapshot`.
+ * Rejects if `digest` or `snapshot` throws, or if the member leaves.
+ */
 export async function printOfWhole(member: LocalMember): Promise<number> {
   const { behavior, replica, host } = member;
   const { scheduler } = host.runtime;

@@ -2,26 +2,31 @@
 import { isStep, type Path } from '../../../storage/codec/fingerprint.js';
 import type { ResultRange } from '../../queues/results.js';
 
-/** Names the parts to compare, and the time of the group at which to stop. */
+/**
+ * The leader's request for a round: the paths in the state to compare, and the group time at which to stop for that.
+ */
 export interface Plan {
   readonly round: number;
   readonly time: number;
   readonly lead: number;
-  /** See `basisOf`. */
+  /** What the fingerprints are taken of: see `basisOf` in recording.ts. */
   readonly basis: number;
   readonly paths: readonly Path[];
-  /** True to compare the snapshots instead, since states that have one differ at these paths. */
+  /** True to compare whole results of the user's `snapshot` instead, because the raw states differ at these paths. */
   readonly isWhole: boolean;
 }
 
-/** Without results: the member cannot take part now. Without hashes: it compares no state. */
+/**
+ * A member's answer to a plan. It lacks `results` if the member cannot take part now, and `hashes` if it compares no
+ * state.
+ */
 export interface Report {
   readonly round: number;
   readonly results?: ResultRange;
   readonly hashes?: readonly number[];
 }
 
-/** `differs` tells a member in what it differs from the oldest. */
+/** `differs` tells a member where its replica differs from the oldest member's. */
 export type Message = { plan: Plan } | { report: Report } | { differs: string };
 
 /** Reads a message. Throws a `SyntaxError` or a `TypeError` if it is malformed. */

@@ -1,4 +1,7 @@
-/** Notes the results of a member's function, for the other replicas (rounds.ts) and for its log (durable/replay-check.ts). */
+/**
+ * Records hashes of a function's *results* (replies, sends and timers), and picks parts of the state to fingerprint.
+ * They are compared with the other replicas (rounds.ts) and with a replay of the log (durable/replay-check.ts).
+ */
 import { inspect } from 'node:util';
 import { hashOfBytes, hashOfText, hintsIn, mixed, type Path, type Print } from '../../../storage/codec/fingerprint.js';
 import { asContents } from '../../../../lib/contents.js';
@@ -12,15 +15,18 @@ import type { Runtime } from '../../host/runtime/runtime.js';
 export const hintBytesMax = 4096;
 /** A shard remembers the keys of so many calls at least. */
 const keysMin = 4096;
-/** A node spends so much work a millisecond on the samples for each purpose, and saves up for a second. */
+/**
+ * The budget for fingerprints, in units of work per millisecond, for each of the two uses. A second's worth can be
+ * saved.
+ */
 const workPerMilli = 20;
 
-/** True if somebody wants the results. */
+/** True if results are recorded, for the other replicas or for the log. */
 export function isRecorded({ forPeers, forLog }: Comparing): boolean {
   return forPeers !== undefined || forLog !== undefined;
 }
 
-/** Notes an encoded reply, without its mark. */
+/** Records the hash of an encoded reply, without its first byte, which marks the format. */
 export function noteReply({ forPeers, forLog }: Comparing, position: number, bytes: Uint8Array): void {
   const hash = hashOfBytes(bytes, 1);
   forPeers?.add(position, 'reply', hash);
@@ -40,7 +46,7 @@ export function noteEffects({ forPeers, forLog }: Comparing, position: number, e
   forLog?.add(position, 'effects', hash);
 }
 
-/** Notes the keyed actor that a position is for. */
+/** Records the key of the sharded actor that the message at this position is for. */
 export function noteKey(comparing: Comparing, position: number, key: string): void {
   if (!isRecorded(comparing)) return;
   const keys = (comparing.keys ??= []);
@@ -56,19 +62,22 @@ export function comparedIn({ behavior, replica: { state }, host, group }: LocalM
       : state;
 }
 
-/** As {@link comparedIn}, for a repair. Only that compares a group of several shards. */
+/** As {@link comparedIn}, for an operator's repair. Only a repair covers all shards of a group that has several. */
 export function allComparedIn(member: LocalMember): unknown {
   const { host, group, replica } = member;
   const others = host.shards.routes.has(group) && (replica.state as { others?: { actors: unknown }[] }).others;
   return others ? [comparedIn(member), ...others.map(({ actors }) => actors)] : comparedIn(member);
 }
 
-/** What fingerprints of the state rest on. A deploy may change that, and leave the state as it is. */
+/**
+ * What fingerprints are taken of: 0 the state, 1 the user's `digest`, 2 the user's `snapshot`. A deploy may change the
+ * basis without changing the state, so only fingerprints with the same basis are comparable.
+ */
 export function basisOf(member: LocalMember): number {
   return isOpaque(member) ? 2 : member.behavior.digest && !member.host.shards.routes.has(member.group) ? 1 : 0;
 }
 
-/** True if only its `snapshot` tells which parts of a state count. */
+/** True if the state may hold local data, so that only the user's `snapshot` tells which parts are replicated. */
 export function isOpaque({ behavior, host, group }: LocalMember): boolean {
   return behavior.snapshot !== undefined && behavior.digest === undefined && !host.shards.routes.has(group);
 }
@@ -95,7 +104,7 @@ export function placeOf({ host, group, replica }: LocalMember, position: number,
   return `of key ${route ? shown : asContents(shown)} at position ${position}`;
 }
 
-/** The limits on a node's work on samples. It is an extension of the node. */
+/** The limits on a node's work on samples. Kept in `host.extensions`. */
 class Allowances {
   readonly forPeers: Allowance;
   readonly forLog: Allowance;

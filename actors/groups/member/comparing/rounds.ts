@@ -1,10 +1,11 @@
 /**
- * Notices replicas that differ (rule U4). It changes no state and takes no position: its messages travel out of band.
+ * Detects diverged replicas in the background (rule U4). It changes no state, and its messages travel out of band,
+ * outside the total order.
  *
- * The oldest member leads *rounds* while the group changes. It names some parts of the state and a time of the group.
- * Each member stops before its first message from that time on, or when none comes. It then reports the fingerprints
- * of those parts, and its results since the last round. The parts are those that have probably changed, and the next
- * ones of a sweep through the whole state.
+ * The oldest member leads *rounds* while the group changes. Its *plan* names some parts of the state, and a time on the
+ * group's clock. Each member stops before its first message from that time on, or when none comes. It then reports the
+ * fingerprints of those parts, and the hashes of its replies, sends and timers since the last round. The parts are
+ * those that have probably changed, and the next ones of a sweep through the whole state.
  */
 import { doubled } from '../../../../lib/backoff.js';
 import type { GroupItem, ViewInfo } from '../../../../lib/events.js';
@@ -25,10 +26,13 @@ import { BackgroundCheck } from '../../host/background-check.js';
 const leadMillis = { least: 50, most: 1600 };
 /** After its own report the leader waits for so many steps of its check. */
 const stepsMax = 100;
-/** The user's `snapshot` may be costly: it rests so many milliseconds, and so many times as long as it has taken. */
+/**
+ * The user's `snapshot` may be costly. The pause between two calls is at least `millis`, and `factor` times the last
+ * round.
+ */
 const snapshotRest = { millis: 10_000, factor: 50 };
 
-/** This member's lead of the rounds in its present view, if it has the lead. */
+/** The leader of the rounds, if this member has that role in its present view. */
 function leaderOf({ extensions, replica }: LocalMember): Leader | undefined {
   const leader = extensions.find(Leader);
   return leader?.view === replica.viewInfo ? leader : undefined;
@@ -118,7 +122,7 @@ export function noteDifference(member: LocalMember, other: NodeId, where: string
   const differences = (replica.comparing.differences ??= new Map());
   if (differences.has(other)) return;
   const why = `the replicas of '${group}' at ${[nameOf(id), nameOf(other)].sort().join(' and ')} differ in ${where}`;
-  // the oldest process stays ready, so that the service does
+  // only the newer process reports itself as not ready, so that the service stays available
   differences.set(other, { why, isNewer: incarnationOf(id) > incarnationOf(other) });
   const name = host.shards.routes.get(group)?.address.name ?? group;
   const advice =
@@ -139,7 +143,7 @@ class Leader {
   /** The positions at which the last round and the last sweep have begun. */
   #roundFrom = 0;
   #sweepFrom = 0;
-  /** A part at which states with a `snapshot` differ, and when that may be called again. */
+  /** A path at which the raw states of an actor with a `snapshot` differ, and when `snapshot` may be called again. */
   #suspect: Path | undefined;
   #restUntil = 0;
 
@@ -162,7 +166,7 @@ class Leader {
     if (report.round === this.#round) this.#reports.set(from, report);
   }
 
-  /** A view's last messages may have another order at a member that is out of the next. */
+  /** True once the view is ending. A member that is not in the next view may order the last messages differently. */
   get #isOver(): boolean {
     const { member, view } = this;
     const decided = member.host.incarnation.core?.domain?.groups.get(member.group)?.view;

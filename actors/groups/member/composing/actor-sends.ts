@@ -1,4 +1,7 @@
-/** `ctx.send` to an actor that is no group. It lives in one process, so one replica dispatches, and no state keeps that. */
+/**
+ * `ctx.send` to an ordinary actor, which is not a group. Such an actor lives in one process, so one replica dispatches
+ * the message (a *telling*), at most once. The message does not enter the replicated outbox.
+ */
 import { dispatch } from 'nact';
 import type { Delivery } from '../../../../lib/events.js';
 import { decodeValue } from '../../../storage/codec/values.js';
@@ -8,9 +11,10 @@ import { type NactRef, outside } from '../../host/nact/nact-internals.js';
 import { deadLetter, reach, RemoteRef } from '../../messages/remote.js';
 
 /**
- * What to do when the function has returned. The replica on the actor's node dispatches, or else the one that has sent the
- * cause; for a view that is the oldest. A member that leaves applies its own multicasts, but may miss the last of others.
- * A shard's members leave whenever it moves, so there the sender of the cause always dispatches.
+ * Returns the action to run when the call commits. The replica on the actor's node dispatches, or else the one that
+ * multicast the causing message; for a view that is the oldest. A member that leaves applies its own multicasts, but
+ * may miss the last of others. A shard's members leave whenever it moves, so there the sender of the cause always
+ * dispatches.
  */
 export function tellingOf(
   { host, group, replica, isDurable }: LocalMember,
@@ -36,7 +40,7 @@ export function tellingOf(
       deadLetter(host, 'ctx.send', String(to.path), summaryOf(error));
     }
   };
-  // if a crash lost the cause, it could come again, as a timer does
+  // a durable group waits for the disks: a cause that a crash has lost, such as a timer, could run again and send twice
   return isDurable ? () => tellings.push([call?.position ?? 0, tell]) : tell;
 }
 

@@ -1,9 +1,10 @@
 /**
- * A group's time moves only with its messages. So the oldest member multicasts when a deadline has come: one
- * `kindFire` for each timer of `ctx.after` that is due, or the message that the prop `deadline` names.
+ * Fires a group's timers. The group's clock advances only with its messages, so the oldest member multicasts when a
+ * deadline has come: one `kindFire` for each timer of `ctx.after` that is due, or the message that the prop `deadline`
+ * names.
  *
- * The alarm only makes messages. The replicas decide from the time of a message what is due, so a message too many or
- * too early does no harm, and a successor needs nothing from the last oldest member.
+ * The alarm only sends messages. The replicas decide from a message's timestamp what is due, so a duplicate or early
+ * message does no harm, and the next oldest member can take over without any handover.
  */
 import { backoff } from '../../../../lib/backoff.js';
 import type { Delivery } from '../../../../lib/events.js';
@@ -29,14 +30,14 @@ const waitMillisMin = 2;
 const retryMillis = 20;
 /** The longest pause before a `deadline` at which the function has thrown comes again, in milliseconds. */
 const backOffMillisMax = 10_000;
-/** So many timers fire in one step. The next step begins when they have. */
+/** The most timers that are fired at once. The next ones wait until these have been applied. */
 const firesMax = 1000;
 
 /** Sets the alarm to the next deadline. Called after each batch of the member. */
 export function keepTime(member: LocalMember): void {
   const { replica, outbox } = member;
   if (!hasState(member) || replica.view?.rank !== 0) return;
-  // most batches bring no earlier deadline, so that comes first
+  // most batches bring no earlier deadline, so that is checked first
   const own = dueOf(member, deadlineOf(member));
   const at = replica.systemState ? Math.min(nextTimerOf(member), own) : own;
   if (at >= (replica.composing.alarm?.at ?? Infinity) || !isSettled(member) || !isSending(member)) return;
@@ -62,7 +63,7 @@ function dueOf({ replica }: LocalMember, own: Deadline<unknown> | undefined): nu
   return Math.max(own?.at ?? Infinity, replica.composing.alarm?.retryAt ?? -Infinity);
 }
 
-/** Called when a message is left out. If it is this member's for a `deadline`, the next attempt backs off. */
+/** Called when a message is skipped. If this member sent it for a `deadline`, the next attempt backs off. */
 export function delayDeadline(member: LocalMember, { from, message }: Delivery): void {
   const { alarm } = member.replica.composing;
   if (alarm?.attempt !== message || from.id !== member.outbox.node) return;
@@ -75,7 +76,7 @@ function sendDeadline(member: LocalMember, alarm: Alarm, { message }: Deadline<u
   alarm.sent = alarm.attempt = send(member, message, 'total', true);
 }
 
-/** The state's own deadline. */
+/** The result of the user's `deadline` for the present state. */
 function deadlineOf(member: LocalMember): Deadline<unknown> | undefined {
   const { behavior, replica, group } = member;
   if (holdsDeadline(member)) return undefined;
@@ -113,7 +114,7 @@ function ring(member: LocalMember, alarm: Alarm): void {
 }
 
 function fireDue(member: LocalMember, alarm: Alarm, now: number): void {
-  // half of the room stays for the member's own multicasts
+  // half of the send queue stays free for the user's multicasts
   const most = Math.min(firesMax, Math.ceil(roomOf(member) / 2));
   const fire = internal(kindFire, new Uint8Array(0));
   for (let left = member.replica.systemState?.timers.countDue(now, most) ?? 0; left > 0; left--)

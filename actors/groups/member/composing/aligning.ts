@@ -1,9 +1,10 @@
 /**
- * Keeps the numbers of sends equal at replicas whose functions differ (rule U6). A target drops what it has by number,
- * so a successor or a replay that numbered otherwise would make it take a send twice.
+ * Keeps the sequence numbers of `ctx.send` equal at replicas whose functions differ (rule U6). A target deduplicates by
+ * number, so it would apply a send twice if the next relay (relay.ts) or a log replay numbered the sends differently.
  *
- * So the relay's marker lists the *tags* of the sends that it releases. A replica with other sends gives each number to
- * its own send for the same cause, drops what is left over, and leaves a number empty if it has no send for it.
+ * So the relay's marker multicast lists the *tags* of the sends that it releases. A tag is a short hash of the message,
+ * together with its *cause*: the position of the message whose call made the send. A replica with other sends gives
+ * each number to its own send with the same cause, drops what is left over, and leaves a number empty if it has none.
  */
 import { blocksOf, isCount, prefixBytes } from '../../../storage/codec/send-batch.js';
 import type { SystemState } from '../../host/replica/system-state.js';
@@ -15,7 +16,10 @@ import { causeIn, SendLog, tagOf } from '../../queues/send-log.js';
  */
 export type Listing = readonly [target: string, after: number, position: number, tags: number[], epoch?: string];
 
-/** The last number of the next sends of a log, and their listing unless they lack tags. It ends between two causes. */
+/**
+ * Picks about `most` of a log's next sends, never splitting those of one cause. Returns the number of the last, and
+ * their listing if they have tags.
+ */
 export function listingOf(
   { epoch }: Pick<SystemState, 'epoch'>,
   [target, log]: readonly [string, SendLog],
@@ -48,7 +52,7 @@ export function settledAt(
   return position;
 }
 
-/** Drops the sends of positions that the relay has settled without them. Returns such positions. */
+/** Drops this replica's sends up to a position for which the relay has no unconfirmed sends. Returns their causes. */
 export function dropUnlisted(systemState: SystemState, settled: number): number[] {
   return [...systemState.outboxes].flatMap(([target, [log]]) => {
     if (log?.epoch !== systemState.epoch) return [];
@@ -71,7 +75,10 @@ export function isListing(row: unknown): row is Listing {
   );
 }
 
-/** A first epoch begins with the first send or timer, so a replica with another function may have another. */
+/**
+ * Takes over the relay's epoch. The first epoch begins with the first send or timer, so a replica whose function
+ * differs may have named it differently.
+ */
 export function adoptEpoch(systemState: SystemState, epoch: unknown): void {
   if (typeof epoch !== 'string' || epoch === systemState.epoch) return;
   for (const log of [...systemState.outboxes.values()].flat()) if (log.epoch === systemState.epoch) log.epoch = epoch;
@@ -107,11 +114,13 @@ interface Send {
   readonly message: Uint8Array;
 }
 
-/** An own send for each tag: an equal one, or else one of the same cause if there is no doubt which. */
+/**
+ * Picks one of this replica's sends for each tag: one with that tag, or else an unambiguous one with the same cause.
+ */
 function paired(tags: readonly number[], own: readonly Send[]): Send[] {
   const slots = tags.map((tag): { tag: number; send?: Send | undefined } => ({ tag }));
   const used = new Set<Send | undefined>();
-  // hashes are short, so sends whose successors agree too have the first choice
+  // hashes are short and may collide, so sends whose next send matches too are paired first
   for (const ahead of [1, 0]) {
     const keyOf = (all: readonly { tag: number }[], i: number) => [all[i]?.tag, all[i + ahead]?.tag].join();
     const free = own.flatMap((send, i) => (used.has(send) ? [] : { send, key: keyOf(own, i) }));

@@ -1,8 +1,9 @@
 /**
- * Keeps an actor's sends in order when its shard moves to a new group (rule M14). The earlier ones stay in the outbox of
- * an ancestor. The relay asks that group until they are confirmed, and its next marker drops these *precedents*.
+ * Keeps an actor's sends in FIFO order when a split moves its shard to a new group (rule M14). The earlier sends stay
+ * in the outbox of the old group, the *ancestor*. They are *precedents*: later sends to the same target wait for them.
+ * The new group's relay (relay.ts) polls the ancestor until they are confirmed, and then has the replicas drop them.
  *
- * It asks even if it has nothing to send, so that a later loss of the ancestor holds nothing up.
+ * The relay polls even if it has nothing to send, so that a later loss of the ancestor blocks nothing.
  */
 import { Backoff } from '../../../../lib/backoff.js';
 import { isGone } from '../../../../lib/member-phase.js';
@@ -69,7 +70,7 @@ function ask(asking: Asking, rest: readonly Precedent[]): void {
   });
 }
 
-/** Those that fit into a probe of so many bytes; at least one. */
+/** The first precedents that fit into a probe of so many bytes; at least one. */
 function firstOf(precedents: readonly Precedent[], room: number): Precedent[] {
   return precedents.slice(0, precedentsMax).filter((each, i) => {
     room -= Buffer.byteLength(each.join('')) + rowBytes;

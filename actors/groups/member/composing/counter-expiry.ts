@@ -1,6 +1,6 @@
 /**
- * Finds the sources whose counters a target may forget. That is safe only if the source can never transmit one of its
- * old sends again, so every state that it had must be gone.
+ * Finds the deduplication counters that a target of `ctx.send` may forget. That is safe only if the sending group (the
+ * *source*) has *vanished*: every copy of its state is gone, so it can never retransmit an old send.
  */
 import { tombstoneOf } from '../../../../lib/membership/restart/ledger.js';
 import type { Counter, SystemState } from '../../host/replica/system-state.js';
@@ -19,7 +19,7 @@ export function isSilent(counters: readonly Counter[], now: number): boolean {
 
 /**
  * The counters' keys of the silent sources that have no member, and whose state no excluded node may hold. A durable
- * one may come back from any disk, so it counts only once an operator has deleted it.
+ * source may come back from any disk, so it counts only once an operator has deleted it.
  */
 export function vanishedSources(member: LocalMember, { counters }: SystemState): string[] {
   const { domain, incarnation } = member.host;

@@ -25,7 +25,9 @@ export function pendingOf(member: LocalMember): Pick<Explanation, 'timers' | 'se
   };
 }
 
-/** The same for observers. Undefined if the group has never had a timer or a send, and its layer keeps none. */
+/**
+ * The same for observers. Undefined if the group has no system state (timers or sends), and is no shard with a backlog.
+ */
 export function reportOf(member: LocalMember): PendingReport | undefined {
   const { systemState, view } = member.replica;
   const backlog = member.host.shards.routes.get(member.group)?.backlog();

@@ -1,4 +1,7 @@
-/** Lets a node that leaves its domain wait for the sends of its groups: it may have their last replica. */
+/**
+ * Graceful shutdown: lets a leaving node wait until the targets have confirmed its groups' `ctx.send` messages. The
+ * node may have the last replica of their outboxes.
+ */
 import { waitsForAbsent } from '../../../../lib/group/leaving.js';
 import { isJoined, isLeaving, isSettled } from '../../../../lib/member-phase.js';
 import { partIn } from '../../../../lib/shard-names.js';
@@ -22,12 +25,12 @@ function probesOf({ replica }: LocalMember): LeaveProbes {
   return (replica.composing.leaveProbes ??= new LeaveProbes());
 }
 
-/** True if the member leaves, and may yet send to a single actor. No other replica would do that for it. */
+/** True if the member is leaving, and may still send to an ordinary actor. No other replica would do that for it. */
 function mayStillTell(member: LocalMember): boolean {
   return isLeaving(member) && member.replica.output.tellings !== undefined;
 }
 
-/** True once a replica has answered whose node had not begun to leave. So two nodes never count on each other. */
+/** True once a replica has confirmed that its node is not leaving. So two leaving nodes never rely on each other. */
 export function hasStayer(member: LocalMember): boolean {
   const { view } = member.replica;
   if (!view) return false;
@@ -52,8 +55,8 @@ function ask(member: LocalMember, group: string, body: readonly number[], take: 
 }
 
 /**
- * Resolves when the member has applied what it has now, and the targets that exist have confirmed the sends of that.
- * Undefined if there is nothing to wait for. Calls `stepped` whenever the end has come closer.
+ * Resolves when the member has applied all messages that it has now, and every reachable target has confirmed the
+ * resulting sends. Undefined if there is nothing to wait for. Calls `stepped` at each sign of progress.
  */
 export function untilConfirmed(member: LocalMember, stepped: () => void): Promise<void> | undefined {
   const { replica, host, settings, merging } = member;
@@ -79,7 +82,7 @@ export function untilConfirmed(member: LocalMember, stepped: () => void): Promis
   });
 }
 
-/** Yields how much is left: of the calls that are held back, then of the messages to apply, then of their sends. */
+/** Yields a measure of the remaining work: calls delayed by backpressure, then unapplied messages, then their sends. */
 function* remaining(member: LocalMember): Generator<number, undefined> {
   const { replica, outbox, mailbox } = member;
   const calls = { areHeld: ownHeld(member) > 0 };
@@ -105,7 +108,10 @@ function endsOf({ replica: { systemState } }: LocalMember): { target: string; lo
   );
 }
 
-/** The sends that their targets have yet to apply. It asks them, since a confirmation may wait behind minutes of work. */
+/**
+ * Counts the sends that their targets have yet to apply. Probes the targets, since a confirmation may be queued behind
+ * minutes of work.
+ */
 function unapplied(member: LocalMember, ends: ReturnType<typeof endsOf>): number {
   const { runtime } = member.host;
   let sum = 0;

@@ -1,6 +1,7 @@
 /**
  * `ctx.send`, `ctx.after` and `ctx.cancel`. A call only stages its effect. When the user's function has returned, the
- * effects go into the system state (host/replica/system-state.ts); if it throws, they are dropped.
+ * effects go into the *system state*, the part of the replicated state that holds the timers and the transactional
+ * outbox (host/replica/system-state.ts). If the function throws, they are dropped.
  *
  * Invariant: whether a call throws depends only on the replicated state and the call's arguments.
  */
@@ -77,12 +78,12 @@ export function systemStateOf({ replica }: LocalMember): SystemState {
   return (replica.systemState ??= new SystemState(must(replica.viewInfo, 'the view of a call')));
 }
 
-/** Lets the system state, if there is one, take a view before `onView` does. */
+/** Applies a view to the system state, if there is one. Called before `onView`. */
 export function enterView(member: LocalMember, info: ViewInfo): void {
   if (!member.replica.systemState) return;
   followView(member.replica.systemState, info);
   member.replica.composing.inherited = new Map(member.replica.systemState.numbers);
-  // the relay of this view says it anew
+  // the relay of the new view reports any backpressure again
   member.replica.composing.heldBy = undefined;
   traceEntered(member, info);
 }
@@ -151,7 +152,7 @@ function checkTarget({ group, replica }: LocalMember, staged: Staged, target: st
     throw noted(staged, new BacklogFull(group, 'sends', count, weight, target));
 }
 
-/** The function may wrap the error in one of its own, so the call itself remembers it. */
+/** The function may wrap the error in one of its own, so the overflow is also noted in the call's staged effects. */
 function noted(staged: Staged, error: BacklogFull): BacklogFull {
   staged.overflow = error.target === undefined ? 'too many timers' : `too many sends to '${error.target}'`;
   return error;
@@ -162,8 +163,8 @@ function isSendTarget(to: unknown): to is SendTarget<unknown> {
 }
 
 /**
- * Each replica has a span for the send. That of the replica which transmits it becomes the parent at the target. A
- * replica that has no telemetry, or replays its log, passes on the context of the cause.
+ * Adds a trace context to a send. Each replica has its own span, and the span of the transmitting replica becomes the
+ * parent at the target. A replica without telemetry, or in a log replay, passes on the context of the causing message.
  */
 function inTrace({ host }: LocalMember, target: string, message: Uint8Array, cause: Delivery | undefined): Uint8Array {
   const span = host.observers.tracing?.begin(target, 'send');
@@ -244,7 +245,7 @@ export function checkedName(call: string, name: unknown): string {
 /** Puts the staged effects of a call that has returned into the system state. */
 export function commitEffects(member: LocalMember, { effects, isOfView, tellings, sendsOfBackup = 0 }: Staged): void {
   const { comparing, call } = member.replica;
-  // a view comes after its position
+  // a view has the position of the last message before it, so its effects count for the next position
   const position = (call?.position ?? 0) + (isOfView ? 1 : 0);
   if (!isOfView && isRecorded(comparing)) noteEffects(comparing, position, effects);
   const held = member.replica.systemState?.held;

@@ -1,8 +1,9 @@
 /**
- * Keeps the messages that `BacklogFull` has stopped, until an operator retries or removes them (rule M12).
+ * A dead-letter list: keeps the messages whose call threw after `BacklogFull` (too many timers or sends), until an
+ * operator retries or removes them (rule M12).
  *
- * An old snapshot may lack them. So digests leave the list out, and no call of the user's function depends on it:
- * a retry brings its message along, as a batch of one send whose epoch is the message's id.
+ * An old snapshot may lack them. So digests leave the list out, and no call of the user's function depends on the list:
+ * a retry contains its message, as a batch of one send whose epoch is the message's id.
  */
 import type { Delivery } from '../../../../lib/events.js';
 import { failedBytesMax, failedMax } from '../../../../lib/limits.js';
@@ -42,7 +43,10 @@ export function keepIfStopped(member: LocalMember, item: Delivery): boolean {
   return true;
 }
 
-/** A payload that brings the same message in any later view. The function may have changed the one that it has got. */
+/**
+ * A payload that decodes to the same message in any later view. It is made from the delivered bytes, since the function
+ * may have changed the decoded message.
+ */
 function payloadOf(member: LocalMember, item: Delivery): Uint8Array {
   const { structures } = member.replica;
   const { fired } = member.replica.composing;

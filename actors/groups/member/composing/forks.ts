@@ -1,10 +1,11 @@
 /**
- * A source that goes on from an older replica may have other sends under the numbers that its lost replicas have used
- * (rule M10). The target's counter would drop them as repetitions. So the target remembers from which view of the source
- * each send came, and the relay compares before it transmits the log of an ended epoch.
+ * Handles a fork in the history of a group that sends (the *source*). If it recovers from an older replica, it may have
+ * other sends under the sequence numbers that its lost replicas have used (rule M10). The target would drop them as
+ * duplicates. So the target remembers, in *spans*, from which view of the source each send came. The source's relay
+ * (relay.ts) compares those with its own sends before it transmits any from before the recovery.
  *
- * Sends that left in a view which the older replica had are common to both histories, and those that were made later are
- * not. That leaves the few which were unconfirmed at a change of views. The target keeps a checksum of each of those.
+ * Sends that were transmitted in a view which the older replica had are common to both histories, and those that were
+ * made later are not. That leaves the few which were unconfirmed at a view change. The target keeps a checksum of each.
  */
 import { createHash } from 'node:crypto';
 import { spansKept } from '../../../../lib/limits.js';
@@ -14,10 +15,10 @@ import type { RelayLink } from '../../host/replica/effect-state.js';
 import type { BatchCursor, Span } from '../../host/replica/system-state.js';
 import type { SendLog } from '../../queues/send-log.js';
 
-/** One reply tells of so many sends. */
+/** The most sends that one reply describes: a *page*. */
 const pageSends = 4096;
 
-/** Stands for the checksum of a send that `accept` has refused. It must not come again. */
+/** Stands for the checksum of a send that `accept` has refused. It matches any send, so that none is retransmitted. */
 const refused = 0;
 
 function checksumOf(payload: Uint8Array): number {

@@ -1,4 +1,4 @@
-/** A group's time between its messages, by which `ctx.time` will go on. */
+/** Reads the group's clock, the source of `ctx.time`, between two messages. */
 import { clockOffsetIn } from '../../host/clock.js';
 import type { LocalMember } from '../../host/local-member.js';
 

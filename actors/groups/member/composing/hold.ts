@@ -1,6 +1,7 @@
 /**
- * The *hold* of a copy that was restored under another domain name: the work that its backup had stored does not begin.
- * The restore ends each log with one multicast, and an operator's release is another. So the hold is replicated state.
+ * The *hold* suspends the stored timers and sends of a backup that was restored under another domain name, so that the
+ * copy does not repeat the original's work. The restore appends a multicast that begins the hold to each log, and an
+ * operator's release is another multicast. So the hold is replicated state.
  */
 import type { Delivery } from '../../../../lib/events.js';
 import { bodyOf } from '../../../storage/codec/internal.js';
@@ -22,7 +23,10 @@ export function heldSendsIn(systemState: SystemState | undefined): number {
   return [...(systemState?.held?.values() ?? [])].flat().reduce((sum, log) => sum + log.count, 0);
 }
 
-/** True if a user's `deadline` may be work from the backup. The message of a newer one could do that work too. */
+/**
+ * True if the hold suspends the user's `deadline`, because it may stand for work from the backup. Later deadlines are
+ * suspended too, since their messages could trigger that work.
+ */
 export function holdsDeadline(member: LocalMember): boolean {
   const { systemState, version } = member.replica;
   return isHeld(member) && !member.behavior.onHold && systemState?.idleVersion !== version;
@@ -68,7 +72,9 @@ function moveTimers(member: LocalMember, begins: boolean, item: Delivery): void 
   }
 }
 
-/** An epoch begins with the next view, so later sends need none of these numbers. */
+/**
+ * Moves all unconfirmed sends out of the outbox. The next view begins a new epoch, so later sends are numbered afresh.
+ */
 function holdSends(systemState: SystemState): void {
   const held = (systemState.held ??= new Map<string, SendLog[]>());
   for (const [target, logs] of systemState.outboxes) held.set(target, [...(held.get(target) ?? []), ...logs]);

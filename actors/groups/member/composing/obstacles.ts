@@ -1,4 +1,7 @@
-/** What keeps a group's sends from leaving for a target. */
+/**
+ * Tells why a group's `ctx.send` messages cannot be transmitted to a target: the target has no member, or they must
+ * follow the sends of an *ancestor*, a group from which this one has split off.
+ */
 import type { Config } from '../../../../lib/membership/configuration.js';
 import type { Replica } from '../../host/replica/replica.js';
 import { groupHolding, type Whereabouts } from '../../host/node-parts/shard-route.js';

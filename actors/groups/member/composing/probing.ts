@@ -1,7 +1,7 @@
 /**
- * Carries backpressure up a chain (rule M11). A target's reply names a group whose sends pile up: itself, or one further
- * down. The relay then probes that group until it says no. Only that group's own word counts, so no cycle can keep an
- * outdated report alive.
+ * Propagates backpressure up a chain of groups that send to each other (rule M11). A target's reply names a congested
+ * group: itself, or one further downstream. The relay (relay.ts) then probes that group until the congestion is over.
+ * Only that group's own answer counts, so a cycle of groups cannot keep an outdated report alive.
  */
 import { doubled } from '../../../../lib/backoff.js';
 import { isGone } from '../../../../lib/member-phase.js';

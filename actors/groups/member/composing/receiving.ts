@@ -1,6 +1,7 @@
 /**
- * Applies the internal multicasts that change the system state: sends that arrive, timers that fire, and the relay's
- * markers. A log replays them in the same way.
+ * Applies the internal multicasts that change the *system state* (timers, outbox and deduplication counters): sends
+ * from other groups, timers that fire, and the markers of this group's relay (relay.ts). A log replay applies them in
+ * the same way.
  *
  * A send counts as received, and a timer as fired, before the user's function sees its message. So a message at which
  * the function throws does not come again.
@@ -58,10 +59,12 @@ export function takeIndirect(member: LocalMember, item: Delivery): unknown {
     : fire(member, systemState.timers, item);
 }
 
-/** Counts a send, and returns its batch; undefined if it does not count. */
+/**
+ * Deduplicates a send: advances its source's counter, and returns its batch. Undefined if the send is not the next one.
+ */
 export function countSent(systemState: SystemState, item: Delivery): BatchCursor | undefined {
   const cursor = cursorAt(systemState, item);
-  // anything but the next number is a repetition, or follows a batch that was lost
+  // anything but the next number is a duplicate, or follows a batch that was lost
   if (!cursor || item.message + cursor.offset !== cursor.counter.last + 1) return undefined;
   noteOrigin(cursor, item);
   cursor.counter.last += 1;
@@ -73,12 +76,12 @@ function takeSent(member: LocalMember, systemState: SystemState, item: Delivery)
   if (!cursor) return noMessage;
   traceReceived(member, cursor.counter, item);
   const { among, start, end } = item;
-  // the contact has left out a message that it refused
+  // the member that received the batch has emptied this message, because `accept` refused it
   if (end === start + prefixBytes) return noMessage;
   return decodePart(among.bytes, member.host.refs, messageAt(among.bytes, start + prefixBytes, end), end);
 }
 
-/** The section of a batch to which a multicast belongs, if its header has counted. */
+/** The section of a batch to which a multicast belongs, if the batch's header was accepted. */
 function cursorAt({ cursors }: SystemState, { from, message }: Delivery): BatchCursor | undefined {
   let cursor = cursors.get(from.id);
   while (cursor?.next && message >= cursor.closing) cursor = cursor.next;
@@ -96,7 +99,7 @@ function fire(member: LocalMember, timers: Timers, item: Delivery): unknown {
   traceTimer(member, 'fire', first, item);
   const { at, name, message, every } = (member.replica.composing.fired = first);
   if (every !== undefined) {
-    // before the function runs, so that no throw undoes it. Ticks that are over are left out
+    // rescheduled before the function runs, so that a throw cannot undo it. Missed ticks are skipped
     const next = new PendingTimer(item.time + every - ((item.time - at) % every), ++timers.made, name, message, every);
     timers.add(next);
     traceTimer(member, 'set', next, item);
@@ -135,7 +138,7 @@ export function openBatch(systemState: SystemState, { payload, from, message, vi
       next: undefined,
     };
     if (floor > Math.max(counter.last, inherited)) noteOrigin(cursor);
-    // this state lacks the sends below the floor if the group has begun anew since it confirmed them
+    // `floor` is what the source has seen confirmed. The counter is lower if this group has lost its state since
     counter.last = Math.max(counter.last, floor);
     counter.time = time;
     if (before) before.next = cursor;
@@ -161,7 +164,10 @@ function counterFor(systemState: SystemState, header: BatchHeader, part: number)
   return counter;
 }
 
-/** Tells the source's relay how far the group has its sends. The core holds the reply until that is on all disks. */
+/**
+ * Acknowledges a batch to the source's relay, cumulatively. In a durable group the core delays the reply until the
+ * batch is on all disks.
+ */
 export function answerBatch(member: LocalMember, item: Delivery): void {
   const { host, group } = member;
   const { systemState, me } = member.replica;
@@ -171,7 +177,8 @@ export function answerBatch(member: LocalMember, item: Delivery): void {
   const [cursor, ...more] = chainOf(
     systemState && cursorAt(systemState, item) && systemState.cursors.get(item.from.id),
   );
-  // not 0 for a shard that has left: the relay would conclude that no other history has used its numbers (rule M10)
+  // undefined, not 0, for a shard that has moved away: from 0 the relay would conclude that no lost replica has used
+  // its sequence numbers (rule M10)
   const last = cursor?.counter.last;
   const spans =
     typeof cursor?.origin === 'string' ? spansFrom(cursor.counter.spans, cursor.closing + cursor.offset) : [];
@@ -196,8 +203,8 @@ export type MarkerBody = readonly [
 ];
 
 /**
- * Applies a marker's body, and tells of each log that it shortens. Returns a position for which the relay has other
- * sends, if there is one. Throws {@link NotDecodable}.
+ * Applies a marker's body, and calls `told` for each send log that it truncates. Returns a position at which the
+ * relay's sends differ from this replica's, if there is one. Throws {@link NotDecodable}.
  */
 export function applyMarker(
   systemState: SystemState,
@@ -222,7 +229,7 @@ export function applyMarker(
   }
   if (isCount(settled)) misfits.push(...dropUnlisted(systemState, settled));
   for (const key of vanished) {
-    // it may have come back since the relay looked
+    // the source may have sent again since the relay checked
     if (!isSilent(systemState.counters.get(key) ?? [], time)) continue;
     systemState.counters.delete(key);
     dropStaleCursors(systemState);

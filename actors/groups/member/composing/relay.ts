@@ -1,10 +1,12 @@
 /**
- * The oldest member of a source transmits its sends: it is the *relay*. Its successor goes on from the last
- * confirmation in the replicated state, and the target drops what comes twice.
+ * The message relay of the transactional outbox. `ctx.send` appends to a send log for each target, in the replicated
+ * state of the sending group (the *source*). The oldest member is the *relay*, and transmits the logs. After a failover
+ * the next one retransmits from the last confirmation in the replicated state, and the target drops duplicates.
  *
- * A send may leave only when the source cannot lose its cause. So the relay multicasts a uniform *marker*. When it has
- * applied that, every member that goes on has all causes before it; in a durable group it also waits for the disks.
- * The same marker tells the replicas what the targets have confirmed. One marker is under way at a time.
+ * A send may leave only when the source cannot lose its *cause*, the message whose call made it. So the relay
+ * multicasts a *marker* with uniform delivery. Once the relay has applied the marker, every surviving member has all
+ * causes before it; a durable group also waits for the disks. The same marker tells the replicas what the targets have
+ * confirmed. One marker is in flight at a time.
  */
 import type { Delivery } from '../../../../lib/events.js';
 import { isSending, isSettled } from '../../../../lib/member-phase.js';
@@ -30,7 +32,7 @@ import { type Listing, listingOf, settledAt } from './aligning.js';
 /** A marker that has only confirmations waits this long, so that it can carry more of them. In milliseconds. */
 const confirmMillis = 10;
 
-/** One marker takes about this many bytes at most, and so does one tag in it. */
+/** The approximate limit of a marker's size, and the most bytes that one tag (see aligning.ts) takes in it. */
 const markerBytesMax = 256 * 1024;
 const tagBytes = 9;
 /** The bytes of a tag of the last cause in a listing. */
@@ -84,7 +86,7 @@ function serve(member: LocalMember, state: Relay, stream: Stream, open: OpenBatc
   }
   link.reported = undefined;
   const isInDoubt = state.doubted && !log.end && causeIn(log.tagAt(link.marked + 1)) > state.agreed;
-  // a target that is held up needs no more sends, and so no marker
+  // a target that has not even been sent all released messages needs no further marker yet
   if (log.last > link.marked && link.sent >= link.released && !isInDoubt) return Need.now;
   return link.confirmed > log.confirmed ? Need.soon : Need.none;
 }
@@ -169,7 +171,7 @@ function sendMarker(member: LocalMember, systemState: SystemState, state: Relay)
 /** Chooses the sends that the next marker releases, the oldest first, and lists them in so many bytes. */
 function list(member: LocalMember, systemState: SystemState, state: Relay, room: number): Listing[] {
   const position = agreedPosition(member, state);
-  // only the oldest epoch: its successor leaves when the source cannot transmit that one again
+  // only the oldest epoch: the next one is transmitted once the source can never retransmit this one
   const open = [...systemState.outboxes].flatMap(([target, [log]]) => {
     const after = log ? Math.max(linkOf(member, state, log).marked, log.confirmed) : 0;
     return log && after < log.last ? { target, log, after, tag: log.tagAt(after + 1) } : [];
@@ -182,7 +184,7 @@ function list(member: LocalMember, systemState: SystemState, state: Relay, room:
     const [last, listing] = listingOf(systemState, [target, log], after, position, most);
     if ((room -= tagBytes * (last - after)) < 0 && ends.length > 0) break;
     ends.push([linkOf(member, state, log), last]);
-    // the first call's listing may overrun the room; only a lowered limit makes its sends leave without one
+    // the first listing may exceed the room. It is omitted only if `messageBytesMax` was lowered too far for it
     if (listing && (room >= 0 || callTagBytes * (last - after) < member.host.options.messageBytesMax / 3))
       listings.push(listing);
   }
@@ -225,8 +227,9 @@ function release({ unsynced, synced }: Relay): void {
 }
 
 /**
- * The last position whose sends a marker may list. If this replica has left a message out, the others may have made
- * sends for it, and so have other numbers for all later ones. Then it waits until they have said the same.
+ * The last position whose sends a marker may list. If this replica has skipped a message, the others may have made
+ * sends for it, and so have other numbers for all later sends. The position then stays until they confirm that they
+ * skipped it too.
  */
 function agreedPosition({ replica: { comparing, position } }: LocalMember, state: Relay): number {
   if (comparing.isDeciding) return state.agreed;

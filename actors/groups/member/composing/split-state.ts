@@ -1,4 +1,7 @@
-/** The share of a group's system state that follows some of its shards into another group (rules M13 and M14). */
+/**
+ * Divides a group's system state (timers, deduplication counters and failed messages) when the group splits. The
+ * *bequest* is the part that moves to the new group with the departing shards (rules M13 and M14).
+ */
 import { copyOfValue } from '../../../storage/codec/copying.js';
 import type { Precedent } from '../../../storage/codec/precedents.js';
 import { prefixBytes } from '../../../storage/codec/send-batch.js';
@@ -24,19 +27,19 @@ import { cancelTimer, systemStateOf } from './effects.js';
 import { traceTimer } from './tracing.js';
 import { timeUnder } from './hold-deadlines.js';
 
-/** It is plain data, and never changes. */
+/** The part of the system state that moves to the new group. It is immutable plain data. */
 export interface Bequest {
-  /** In the order of their making. */
+  /** In the order in which they were set. */
   readonly timers: readonly (readonly [at: number, name: string, message: string, every: number | undefined])[];
-  /** Their parts count from the first shard that leaves. */
+  /** The `part` of each counter is relative to the first departing shard. */
   readonly counters: readonly Counter[];
   readonly precedents: readonly Precedent[];
   readonly failed: readonly FailedMessage[];
-  /** True during the hold of a restored copy. */
+  /** True while the work from a restored backup is suspended: see hold.ts. */
   readonly isHeld?: boolean;
 }
 
-/** A bequest from before a hold, as it is during that. */
+/** Converts a bequest that was made before a hold to its form during the hold. */
 export function heldBequest(bequest: Bequest): Bequest {
   return {
     ...bequest,
@@ -70,7 +73,7 @@ export function bequeath(
   };
 }
 
-/** Stops counting for the other shards, also in the middle of a batch. Returns their counters. */
+/** Removes and returns the counters of the departing shards, even in the middle of an incoming batch. */
 function narrow(systemState: SystemState, width: number): Counter[] {
   const leaving = [...systemState.counters.values()].flat().filter(({ part }) => part >= width);
   systemState.keptShares = outboxSharesOf(systemState);
@@ -81,7 +84,7 @@ function narrow(systemState: SystemState, width: number): Counter[] {
   return leaving.map((counter) => ({ ...counter, part: counter.part - width }));
 }
 
-/** Only the group that holds its key can retry a message. */
+/** Removes and returns the failed messages of departing keys: only the group that has a key can retry its messages. */
 function takeFailed({ host, replica: { failed } }: LocalMember, isLeaving: (key: string) => boolean): FailedMessage[] {
   if (!failed) return [];
   const leaving: FailedMessage[] = [];
@@ -97,7 +100,7 @@ function takeFailed({ host, replica: { failed } }: LocalMember, isLeaving: (key:
   return leaving;
 }
 
-/** Puts it into the system state of a new group. */
+/** Adds a bequest to the system state of the new group. */
 export function inherit(member: LocalMember, bequest: Bequest): void {
   const systemState = systemStateOf(member);
   const { timers } = systemState;

@@ -1,7 +1,8 @@
 /**
- * The system state in a transfer or a snapshot. It goes in chunks of its own, *pages*, before the first chunk of the
- * user's state. A chunk begins with four bytes that no head of a state has (../state-head.ts). The next byte is 1 if the
- * page goes on in the next chunk. A page is the CBOR of `[kind, rows]`; docs/internals/disk-format.md lists the rows.
+ * Serializes the *system state* (timers, outbox and deduplication counters) for a state transfer or a snapshot. It goes
+ * in chunks of its own, *pages*, before the first chunk of the user's state. A chunk begins with four bytes with which
+ * no state's header begins (transfer/head.ts). The next byte is 1 if the page goes on in the next chunk. A page is the
+ * CBOR of `[kind, rows]`; docs/internals/disk-format.md lists the rows.
  */
 import { decode } from '../../../storage/codec/decoder.js';
 import { encode } from '../../../storage/codec/encoder.js';
@@ -295,7 +296,7 @@ const loaders = {
     [at, number, name, message, every]: [number, number, string | undefined, string, number?],
   ): void {
     if (name !== undefined && timers.named(name)) throw malformed();
-    // text with the decoder's own layout could take two bytes for each character
+    // copied as Latin-1: the decoder's string could take two bytes of memory for each character
     timers.add(new PendingTimer(at, number, name, Buffer.from(message, 'latin1').toString('latin1'), every));
   },
 };

@@ -17,7 +17,7 @@ function copyOf({ host: { incarnation } }: LocalMember, systemState: SystemState
   return (systemState.traced ??= { name: `${incarnation.id}/${++trace.copiesNamed}`, records: 0 });
 }
 
-/** The fields that say where something happens. Each call counts as a record. */
+/** The trace fields that say where something happens. Each call advances the record counter of the system state. */
 export function placeOf(member: LocalMember, reason: OpenCall | undefined = member.replica.call): CallPlace {
   const { viewInfo, isRecovering, systemState, position, time } = member.replica;
   const copy = copyOf(member, must(systemState, 'the system state of a record'));
@@ -84,7 +84,7 @@ export function traceOutbox(
   member.host.incarnation.trace?.record({ e: 'outbox', ...placeOf(member), op, to, f: epoch, n: confirmed });
 }
 
-/** Notes that the hold of a restored copy begins or ends for the sends of a log. */
+/** Notes that a log's sends are suspended or released by the hold of a restored backup (hold.ts). */
 export function traceHold(member: LocalMember, begins: boolean, to: string, log: SendLog, item: Delivery): void {
   const op = begins ? 'set-aside' : 'released';
   member.host.incarnation.trace?.record({ e: 'outbox', ...placeOf(member, item), op, to, f: log.epoch, n: log.last });

@@ -1,9 +1,9 @@
 /**
- * Transmits the released sends of one log to their target, as requests: a sliding window with go-back-N. The logs for
- * the shards of one group share their requests.
+ * Transmits one log of the outbox to its target group, as far as relay.ts has released its sends. They travel in
+ * batches, as requests: a sliding window with go-back-N. The logs for the shards of one group share their requests.
  *
- * The target replies with the number up to which it has applied the sends. Requests are uniform, and a durable target
- * replies only when its disks have them, so one reply is enough.
+ * The target replies with the number up to which it has applied the sends. Requests have uniform delivery, and a
+ * durable target replies only when its disks have them, so one reply is enough.
  */
 import { backoff } from '../../../../lib/backoff.js';
 import { requestsMax } from '../../../../lib/limits.js';
@@ -59,9 +59,9 @@ export function sendOpen(open: OpenBatches): void {
 }
 
 /**
- * The batches that may be under way. Half of the room for the node's requests stays for those of its program. All its
- * relays share a quarter of the target group's backlog: with a full one, the target's node sends no request, not even one
- * that its function awaits. Beyond that, each address may always have one batch, whose answer wakes the link.
+ * The window: how many batches may be in flight. Half of the node's request queue is reserved for the user's requests.
+ * All relays of the node share a quarter of the target group's backlog: with a full backlog the target's node sends no
+ * request, not even one that its function awaits. Each address may always have one batch, whose answer wakes the link.
  */
 function windowOf({ member: { host }, target, link }: Channel, open: OpenBatches): number {
   const { queueBytesMax, backlogBytesMax } = host.options;
@@ -102,7 +102,7 @@ interface Batch extends Required<Pick<BatchHeader, 'epoch' | 'origin'>> {
   bytes: number;
 }
 
-/** By the group that gets it: a batch that may take the sends for its other shards too. */
+/** The batches that are still being filled, by target group. Sends to other shards of that group may join them. */
 export type OpenBatches = Map<string, Batch>;
 
 /** Puts a channel's next sends into a batch. After a failure they go alone, so that one shard holds up no other. */
@@ -110,7 +110,7 @@ function load(channel: Channel, open: OpenBatches): void {
   const { member, target, log, link } = channel;
   const { messageBytesMax, queueBytesMax } = member.host.options;
   const bytesMax = Math.min(batchBytes, messageBytesMax / 2, queueBytesMax / (2 * windowBatches));
-  // during a comparison only displaced sends leave, and an empty batch asks about the next ones
+  // while checking for a fork (forks.ts), only sends known to be missing leave; an empty batch asks about the next ones
   const end = link.isCompared ? link.released : Math.min(link.released, link.displaced);
   const { bytes, count } = log.after(link.sent, link.failures > 0 ? Math.min(end, trialEnd(log, link)) : end, bytesMax);
   const holder = holderOf(member.host, target);
@@ -147,7 +147,7 @@ function canShare(one: Batch, next: Batch, bytesMax: number): boolean {
   return one.epoch === next.epoch && one.origin === next.origin && one.bytes + next.bytes <= bytesMax;
 }
 
-/** False once the relay has gone back. */
+/** False once the relay has rewound the window, which makes the batches in flight obsolete. */
 function isCurrent({ channel, round }: Load): boolean {
   return channel.link.round === round;
 }
@@ -178,14 +178,19 @@ function sendBatch(batch: Batch): void {
   }
 }
 
-/** After a failure, the sends of one message find out how far the target is: it may only be slow. */
+/**
+ * Where the first batch after a failure ends. It has only the sends of one cause, since the target may just be slow.
+ */
 function trialEnd(log: SendLog, { sent }: RelayLink): number {
   let end = sent + 1;
   while (end < sent + trialSendsMax && causeIn(log.tagAt(end + 1)) === causeIn(log.tagAt(end))) end++;
   return end;
 }
 
-/** See forks.ts. A view's last multicasts may be applied when others are already out of it, so the domain's word counts. */
+/**
+ * The view that a batch comes from, for forks.ts. It is taken from the domain's configuration, because a member may
+ * still be applying the last multicasts of a view that the others have left.
+ */
 function originOf({ member, replica, target, log }: Channel): Required<Pick<BatchHeader, 'origin' | 'inherited'>> {
   if (log.end) return { origin: log.end.successor, inherited: log.last };
   const applied = replica.viewInfo?.id ?? 0;
@@ -239,19 +244,19 @@ function batchEnded(
   for (const [i, each] of loads.entries()) {
     if (!isCurrent(each)) continue;
     if (typeof reported === 'string') each.channel.link.reported = reported;
-    // the contact has cut the batch short before it came to this shard
+    // the receiving member has cut the batch short before it came to this shard
     const isUntried = isCount(first) && i > taken.length;
     loadEnded(each, taken[i], spans, isUntried ? undefined : why || 'it has not taken the last batch');
     changed.push(each.channel);
   }
-  // those come first now, so that each shard gets its turn
+  // the shards that were not reached come first now, so that each gets its turn
   wake(member, [...changed.slice(taken.length), ...changed.slice(0, taken.length)]);
 }
 
 function loadEnded({ channel, first, count }: Load, taken: unknown, spans: unknown, why: string | undefined): void {
   const { member, target, log, link } = channel;
   link.underway -= 1;
-  // the target has more than this relay has sent if its predecessor came further
+  // the target has more than this relay has sent if the previous relay got further
   let confirmed = isCount(taken) ? Math.min(taken, log.last) : 0;
   if (isCount(taken) && count === 0) confirmed = compare(log, link, taken, areSpans(spans) ? spans : []);
   const hasMoved = confirmed > link.confirmed;
@@ -262,8 +267,8 @@ function loadEnded({ channel, first, count }: Load, taken: unknown, spans: unkno
 }
 
 /**
- * A node's requests to one group may be only `requestsMax` numbers apart. If that stops a batch, the old requests may be
- * waiting for these very sends. So their callers get an error.
+ * A node's requests to one group may be only `requestsMax` numbers apart. If that limit blocks a batch, the old
+ * requests may be waiting for these very sends. Failing them breaks the deadlock.
  */
 function clearWay({ host, group, replica }: LocalMember, target: string): void {
   const { core, requests } = host.incarnation;
@@ -272,7 +277,7 @@ function clearWay({ host, group, replica }: LocalMember, target: string): void {
     tell(host, { kind: 'abandon', group: target, why: `too many calls wait ahead of the sends of '${group}'` });
 }
 
-/** Gives up the batches under way. With a reason, the next attempt waits. */
+/** Go-back-N: rewinds to the last confirmed send. If a reason is given, the retransmission backs off. */
 function goBack({ member, replica, target, log, link, wake }: Channel, why: string | undefined): void {
   Object.assign(link, { round: link.round + 1, underway: 0, sent: link.confirmed, why });
   if (why === undefined) return;

@@ -18,8 +18,9 @@ export function warnOfEndedTimer(member: LocalMember, message: unknown): void {
 }
 
 /**
- * Called at each marker. It brings the relay's counts as of the marker before, and this replica compares them with its
- * own. That costs no message, and finds calls that only some replicas make.
+ * Called at each marker of the relay (relay.ts). A marker has the relay's counts of timers and sends as of the previous
+ * marker, and this replica compares them with its own. That costs no message, and finds calls that only some replicas
+ * make.
  */
 export function compareAtMarker(member: LocalMember, position: number, relays: unknown): void {
   const { replica, group } = member;

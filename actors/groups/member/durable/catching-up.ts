@@ -1,6 +1,7 @@
 /**
- * Catching up: a joiner that has an older log fetches only the records that it lacks, if the donor's log still has them
- * (rule P5). They travel in a state transfer, behind a head that no state has (see ../state-head.ts).
+ * Incremental state transfer: a joiner that has an older write-ahead log fetches only the records that it lacks, if the
+ * donor's log still has them (rule P5). They travel like a state, behind four bytes with which no state's header begins
+ * (see transfer/head.ts).
  */
 import { fieldsOf, readRecord } from '../../../../lib/durable/records.js';
 import { seekSuffix, Suffix } from '../../../../lib/durable/suffix.js';
@@ -32,7 +33,10 @@ interface Missed extends Pick<StateCopy, 'incarnation' | 'end'> {
 const head = Uint8Array.of(0xff, 0xff, 0xff, 0xff);
 /** A smaller state is sent whole: that costs less than the search in the log. */
 const stateBytesMin = 64 * 1024;
-/** The joiner replays a log about as long as the donor's. A message costs as much as the transfer of so many bytes. */
+/**
+ * To catch up, the joiner replays a log about as long as the donor's. One message costs as much as sending so many
+ * bytes.
+ */
 const bytesPerMessage = 100;
 /** Donor and joiner hold the records in memory. */
 const missedBytesMax = 64 * 1024 * 1024;
@@ -40,7 +44,7 @@ const missedBytesMax = 64 * 1024 * 1024;
 /** At the donor: gives each joiner of a view the state, or what it lacks. The actor waits for a returned promise. */
 export function giveStates(member: LocalMember, item: ViewItem): Promise<void> | undefined {
   if (hasRowsToLend(member)) return lendStates(member, item.snapshots, item.view);
-  // the snapshots of equal tablets need not have one checksum
+  // replicas with equal stored rows may have different snapshots, so a checksum could not verify the result
   const hasChecksum = !(member.host.shards.routes.has(member.group) && isStored(member.replica.state));
   return item.durable?.older.length && hasChecksum ? giveEither(member, item) : startSnapshots(member, item.snapshots);
 }

@@ -1,9 +1,9 @@
 /**
- * Removes the logs of deleted groups. A log is *dead* if it ends before its group's tombstone: see
- * `lib/membership/restart/ledger.ts`.
+ * Removes the write-ahead logs of deleted groups. A log is *dead* if it ends before its group's tombstone: see
+ * lib/membership/restart/ledger.ts.
  *
  * Invariant: a log that continues past its group's tombstone is never touched. A new member of the group writes its
- * first file only after the dead ones are gone, since that file may get the name of one.
+ * first file only after the dead logs are gone, since that file may reuse the name of one.
  */
 import { advance, Cursor } from '../../../../lib/durable/cursor.js';
 import { readRecord } from '../../../../lib/durable/records.js';
@@ -40,7 +40,7 @@ export function sweepLogs(host: Host, groups: readonly string[], isWitness = fal
       host.log.warn(
         `a log of a deleted group is from an earlier lineage of the domain, and was set aside as ${path}; delete it if you do not need its data`,
       );
-    // files that were set aside may have gone too
+    // logs that were set aside may have been removed too, which frees their stored rows
     if (isWitness) for (const group of deleted) disk.stores.sweepSoon(familyOf(group));
     if (isWitness) await disk.stores.swept;
   };

@@ -38,7 +38,7 @@ export function stopNode(member: LocalMember, error: Error): void {
   host.actor.stop();
 }
 
-/** As {@link stopNode}, for a sound log that needs another program. */
+/** As {@link stopNode}, for an intact log that this program cannot replay. */
 export function refuseLog(member: LocalMember, path: string, why: string): void {
   tellStop(member.host, `'${member.group}': ${why}`);
   stopNode(member, new DiskFailed(path, why));

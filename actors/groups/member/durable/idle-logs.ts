@@ -1,6 +1,7 @@
 /**
- * A shard's log is *idle* if it lies in the directory of a node that does not host those actors, whatever the reason. The
- * node tells their placement, so that nobody takes the shard for lost (rule U8).
+ * A shard's write-ahead log is *idle* if it lies in the directory of a node that does not host those sharded actors,
+ * whatever the reason. The node reports such logs to the actors' *placement*, the group that assigns shards to nodes,
+ * so that the shard is not declared lost (rule U8).
  */
 import { dirname, join } from 'node:path';
 import { must } from '../../../../lib/assert.js';
@@ -19,23 +20,23 @@ import { outsideOf, refToGroup } from '../../messages/references.js';
 import { sendRequest } from '../../messages/requesting.js';
 import { send } from '../../messages/sending.js';
 
-/** The time from a change of the domain to a look, and between two looks while logs are idle. In milliseconds. */
+/** The delay from a configuration change to a scan, and between scans while logs are idle. In milliseconds. */
 const soonMillis = 250;
 const repeatMillis = 60_000;
 /** How long a node tries to reach a placement, in milliseconds. */
 const patienceMillis = 5000;
 
-/** What a node remembers between its looks. It is an extension of the node. */
+/** What a node remembers between its scans. Kept in `host.extensions`. */
 class Watch {
-  /** The delays of the looks that are due. */
+  /** The delays of the scans that are scheduled. */
   readonly due = new Set<number>();
-  /** Why it was refused, by the name of the actors. */
+  /** Why this node was refused as a host, by the name of the sharded actors. */
   readonly misfits = new Map<string, string>();
-  /** The actors of which its last look has found logs. */
+  /** The names of the sharded actors for which the last scan found logs. */
   told: string[] = [];
 }
 
-/** Call it after each change of the domain. */
+/** Schedules a scan for idle logs. Call it after each configuration change. */
 export function watchIdleLogs(host: Host, millis = soonMillis): void {
   if (!host.disk || !host.incarnation.core?.membership.ledger.groupRecords.size) return;
   const watch = host.extensions.get(Watch);
@@ -63,13 +64,13 @@ function hosts({ members }: Host, name: string): boolean {
   return members.get(name)?.sharded?.isHost === true;
 }
 
-/** Tells at once why this node is refused as a host of these actors, since its process may end now. */
+/** Reports at once why this node is refused as a host of these actors, since its process may be about to exit. */
 export function tellRefusal(host: Host, name: string, why: string): void {
   host.extensions.get(Watch).misfits.set(name, why);
   tell(host, name, logsAt(host, (each) => each === name)?.get(name) ?? [], why);
 }
 
-/** For a node that stops because one log needs another program. That makes the logs of all its actors idle. */
+/** Reports all of the node's logs as idle. Called when the node stops because it cannot replay one of them. */
 export function tellStop(host: Host, why: string): void {
   if (host.life.phase === 'running')
     for (const [name, logs] of logsAt(host, () => true) ?? []) tell(host, name, logs, why);
@@ -94,7 +95,7 @@ function logsAt(host: Host, matters: (name: string) => boolean): Map<string, Idl
   for (const file of folders.flatMap(({ names }) => names)) {
     const { escaped = '', incarnation = 0 } = parseLogName(file) ?? {};
     const shard = shards.get(escaped);
-    // not every system shows that the folder of a living node is locked
+    // skips the logs of other live nodes: not every operating system shows that their folders are locked
     if (!shard || (nodeByIncarnation(config, incarnation)?.id ?? id) !== id) continue;
     const group = config.groups.get(shard.group);
     const isWriter = ({ node }: GroupMember): boolean => incarnationOf(node) === incarnation;
@@ -125,7 +126,7 @@ function tell(host: Host, name: string, logs: IdleLogs['logs'], misfit: string |
   };
   const message = { kind: 'idle', idle };
   const member = host.members.get(name);
-  // it fails at a node that is wedged or has left, and the next look tells again
+  // sending fails at a node that is wedged or has left; the next scan reports again
   ifPossible(() => {
     if (member?.sharded && isSettled(member)) return send(member, message, 'total', true);
     const placement = must(outsideOf(refToGroup(host, name, undefined, patienceMillis)), 'the group of a ref');

@@ -1,6 +1,6 @@
 /**
- * Write-ahead logging: what the core delivers to a durable member goes into its WAL on the way to the mailbox. So
- * the disk does not wait for the actor, and the actor does not wait for the disk.
+ * Write-ahead logging: what the core delivers to a durable member goes into its write-ahead log (WAL) on the way to the
+ * mailbox. So the disk does not wait for the actor, and the actor does not wait for the disk.
  */
 import { loggedView, messagesOf } from '../../../../lib/durable/records.js';
 import type { GroupItem } from '../../../../lib/events.js';
@@ -121,7 +121,10 @@ function takeView(member: LocalMember, wal: WriteAheadLog, item: GroupItem & { k
   }
 }
 
-/** Writes a state as it comes. It counts only when the actor has accepted it: the donor may have sent a refusal. */
+/**
+ * Logs a transferred state chunk by chunk. The log is published only once the actor has accepted the state: the donor
+ * may have sent a refusal instead.
+ */
 function takeState(member: LocalMember, wal: WriteAheadLog, item: GroupItem & { kind: 'state' }): void {
   if (takeMissed(member, wal, item) || takeLent(member, wal, item)) return;
   const draft = must(wal.draft, 'the log of an incoming state');
@@ -135,7 +138,7 @@ function takeState(member: LocalMember, wal: WriteAheadLog, item: GroupItem & { 
   member.mailbox.put({ kind: 'task', run });
 }
 
-/** Closes the WAL when the membership is over. After a last snapshot, the end of the member closes it. */
+/** Closes the WAL when the membership is over. If a last snapshot is due, the member's clean-up closes it instead. */
 function takeStatus(member: LocalMember, wal: WriteAheadLog, { status }: GroupItem & { kind: 'status' }): void {
   if (status === 'excluded' || (status === 'left' && !snapshotAtEnd(member, wal))) void wal.close();
 }

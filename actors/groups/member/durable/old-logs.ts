@@ -1,4 +1,8 @@
-/** The logs of earlier memberships: a member reads them before it joins, and removes them once they are useless (rule P6). */
+/**
+ * The write-ahead logs of a group's earlier memberships. A member reads them before it joins (the *survey*), and
+ * removes them once they are obsolete (rule P6). A log's *history* identifies the run of the group that wrote it, and
+ * its *generation* grows when the group recovers from disk.
+ */
 import { compareOrigins, isRestored } from '../../../../lib/durable/choosing.js';
 import { advance, Cursor, foundAt } from '../../../../lib/durable/cursor.js';
 import { isSameLog } from '../../../../lib/durable/bootstrap.js';
@@ -22,13 +26,13 @@ import { failedSwitchAt, switchIn } from '../../../storage/codec/version-marks.j
 import { switchesIn, versionAt } from '../../host/wal/log-versions.js';
 import { lackAt, runnable } from '../versions/switching.js';
 
-/** A log that is more generations behind has missed a restore, which raises the generation to the clock (P13). */
+/** A log that is more generations behind has missed a restore, which sets the generation from the wall clock (P13). */
 const generationsBehindMax = 100;
 
-/** A dead node's copy of stored rows waits so many milliseconds for a process of its own. */
+/** A dead node's copy of stored rows is left for so many milliseconds, in case a replacement process takes it over. */
 const sparedMillis = 60_000;
 
-/** Each side may have writes that the other lacks, so the operator is told the price of both ways. */
+/** Both copies may have writes that the other lacks, so the operator is told what each choice loses. */
 const olderCopyRemedy =
   'To keep these writes, stop the running members, set their directories aside, start this node and run nact-groups ' +
   'force: that gives up what only they have confirmed. To give up these writes instead, start this node with a new ' +
@@ -85,7 +89,7 @@ async function readOld({ host, log, group }: LocalMember, file: LogFile): Promis
     const valid = versions.filter(([position]) => !cursor.thrown.has(failedSwitchAt(position)));
     return { file, cursor, found, results, versions: valid.map(([, version]) => version) };
   } catch (error) {
-    // a store must write to open, so a full disk says nothing against it: the member tries again
+    // opening a store writes to it, so an error such as a full disk is no sign of damage: the member retries
     if (isRead && !isDamage(error) && codeOf((error as Error).cause) !== 'EIO') throw error;
     const why = `record ${cursor.records} is wrong: ${(error as Error).message}; ${lossRemedy}`;
     const damage = error instanceof Malformed ? new DiskFailed(file.path, why) : (error as Error);
@@ -128,8 +132,9 @@ export function refuseOtherHistory(member: LocalMember, { old }: WriteAheadLog, 
 }
 
 /**
- * Stops the node if its group lacks positions that a log here knows to be durable, and no operator has given them up.
- * A copy of the disks can cause that, or a log that was given up and has come back first. True if it has stopped.
+ * Stops the node if its group lacks positions that a log here knows to be durable, and no operator has accepted that
+ * loss. That happens if the group has recovered from a backup of the disks, or from a log that `forceOn` had abandoned.
+ * True if it has stopped.
  */
 export function refuseOlderCopy(
   member: LocalMember,
@@ -189,7 +194,9 @@ export function removeOldLogs(member: LocalMember, wal: WriteAheadLog): void {
   });
 }
 
-/** Later takes and removes the logs that the survey has left to other processes, if none has come for them. */
+/**
+ * After a delay, takes over and removes the logs that the survey left for other processes, if none has claimed them.
+ */
 function collectSpared(member: LocalMember, wal: WriteAheadLog): void {
   const spared = new Set(wal.spared);
   wal.spared.clear();

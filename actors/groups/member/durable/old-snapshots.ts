@@ -1,4 +1,7 @@
-/** The stored states in the snapshots of a group's old logs. A joiner fetches only the rows that one of them lacks. */
+/**
+ * Reads a shard's states from the snapshots in its old write-ahead logs. A joiner uses one as a base, and fetches only
+ * the rows that differ.
+ */
 import { readRecord } from '../../../../lib/durable/records.js';
 import { isPage } from '../../../storage/codec/page-mark.js';
 import { SnapshotDecoder } from '../../../storage/codec/snapshot.js';
@@ -9,13 +12,16 @@ import { isDamage } from '../../../storage/store/volumes/directory.js';
 import type { DiskFailed } from '../../../storage/disk/disk-failed.js';
 import { firstBlock } from '../transfer/head.js';
 
-/** States, the newest first. Their volumes are open, and held until `release`. */
+/** States, the newest first. Their volumes (on-disk tables) are open, and pinned until `release`. */
 export interface OldSnapshots {
   readonly states: unknown[];
   readonly release: () => void;
 }
 
-/** Takes over logs as a survey does, and leaves out those that cannot be used. Rejects with `DiskFailed`. */
+/**
+ * Takes over the logs of dead nodes, as old-logs.ts does, and skips those that cannot be used. Rejects with
+ * `DiskFailed`.
+ */
 export async function oldSnapshots(host: Host, group: string): Promise<OldSnapshots> {
   const { disk } = host;
   const holds: (() => void)[] = [];
@@ -24,7 +30,7 @@ export async function oldSnapshots(host: Host, group: string): Promise<OldSnapsh
   const earlier = disk.wals.get(group);
   if (earlier?.isOver) await earlier.close();
   const [files = []] = disk.folder.inheritLogs([group], [], () => false);
-  // the survey reports it in full, but only after the fetch
+  // old-logs.ts reports the damage in full, but only after the rows have been fetched
   const warn = (error: unknown): undefined => {
     if (!isDamage(error)) return;
     const text = `${(error as DiskFailed).file} is damaged, so this node fetches the rows of '${group}' from the others`;

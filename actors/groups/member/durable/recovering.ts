@@ -1,6 +1,7 @@
 /**
- * Log replay: the actor recovers its state from a log. It restores the snapshot, and applies the views and messages
- * after it again, each with the context that it had. Nobody else sees that: there are no events, replies or receipts.
+ * Log replay: the actor recovers its state from a write-ahead log. It restores the snapshot, and applies the views and
+ * messages after it again, each with the context that it had. Nobody else sees that: there are no events, replies or
+ * receipts.
  */
 import { readRecord } from '../../../../lib/durable/records.js';
 import { replayOf, type Step } from '../../../../lib/durable/replay.js';
@@ -34,7 +35,7 @@ interface LogRecovery {
   readonly wal: WriteAheadLog;
   readonly log: OpenLog;
   readonly check: ReplayCheck;
-  /** Set if the function throws at something that it once applied. */
+  /** Why the replay has failed, for example because the function throws at a message that it once applied. */
   fault?: string;
   /** For `onTransfer`: the state goes from this node to this node. */
   readonly token: TransferToken;
@@ -83,7 +84,10 @@ export function recoverFrom(member: LocalMember, wal: WriteAheadLog, log: OpenLo
   member.mailbox.put({ kind: 'task', run });
 }
 
-/** The replay has given other results. Only an actor without a version goes on with them, as released programs do. */
+/**
+ * Handles a replay whose results differ from the logged ones. It fails at a joiner and for an actor with a `version`.
+ * Any other actor goes on, logs an error, and keeps a copy of the log.
+ */
 async function noteOtherPast(recovery: LogRecovery, isJoiner: boolean): Promise<void> {
   const { member, log, check } = recovery;
   const what = `the replay differs from the log in ${String(check.mismatch)}. Suspect a changed function first`;
@@ -137,7 +141,7 @@ async function readLog(recovery: LogRecovery, { writer }: OpenLog, records: numb
           const pending = isMessages ? takeMessage(recovery, step) : takeStep(recovery, step);
           if (pending) await pending;
           if (isMessages ? !budget.spend() : !budget.isSpent) continue;
-          // the event loop gets a round, so that the node stays in touch
+          // yields to the event loop, so that the node keeps sending heartbeats
           await nextRound(scheduler);
           budget = new Budget(scheduler);
         } while (isMessages && step.count > 0);
@@ -162,7 +166,7 @@ function takeStep(recovery: LogRecovery, step: Exclude<Step, Deliveries>): Promi
 function takeMessage(recovery: LogRecovery, deliveries: Deliveries): Promise<void> | void {
   const { log, check } = recovery;
   const item = takeOne(deliveries);
-  // the group went on in the old version, even if the upgrade works by now
+  // the upgrade threw the first time, so the group stayed in the old version, even if the upgrade would work now
   if (isSwitch(item) && log.cursor.thrown.has(failedSwitchAt(item.position))) return;
   check.before(item.position);
   const pending = skippingFaults(recovery, applyMessage, item);
@@ -170,8 +174,9 @@ function takeMessage(recovery: LogRecovery, deliveries: Deliveries): Promise<voi
 }
 
 /**
- * Leaves out what the function throws at, as it did the first time. A supervisor that stopped here would do so at every
- * start. But if the function has once applied the item, leaving it out would lose what was confirmed.
+ * Skips an item at which the function throws, as the member did the first time. No supervisor is asked: one that
+ * stopped the actor would do so at every start. But if the function once applied the item successfully, the replay
+ * fails, since skipping it would lose a confirmed write.
  */
 function skippingFaults<Item extends Delivery | ViewInfo>(
   recovery: LogRecovery,
@@ -182,7 +187,7 @@ function skippingFaults<Item extends Delivery | ViewInfo>(
   const note = (error: unknown): undefined => {
     const { position } = item;
     rollBackCall(member);
-    // a view comes after its position
+    // a view has the position of the last message before it
     const wasTaken = 'members' in item ? position < log.cursor.applied : position <= log.cursor.applied;
     if (wasTaken && !log.cursor.thrown.has(position)) {
       if (recovery.fault === undefined && error instanceof Error) member.log.error(error.stack ?? error.message);

@@ -1,6 +1,7 @@
 /**
- * Notices a replay that does not give the results of the first time (rule U5). A log's records of progress hold the
- * hashes of all replies, sends and timers, and fingerprints of parts of the state that have probably changed.
+ * Detects a log replay whose results differ from those of the original run, as after a change of the function (rule
+ * U5). For that, the log's `progress` records hold hashes of all replies, sends and timers, and fingerprints of the
+ * parts of the state that have probably changed.
  */
 import { isSettled } from '../../../../lib/member-phase.js';
 import { mayBeEqual, type Path, type Print, printAt, printsOf } from '../../../storage/codec/fingerprint.js';

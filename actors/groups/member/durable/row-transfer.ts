@@ -1,9 +1,9 @@
 /**
- * The transfer of a state with tablets. Its first chunk is an *offer*, by which the joiner pulls the rows. The other chunks
- * have the state without them.
+ * State transfer for a shard with stored rows (*tablets*). The donor *lends* the rows: its first chunk is an *offer*,
+ * with which the joiner pulls them separately. The other chunks have the state without the rows.
  *
- * Invariant: the last chunk leaves only when the joiner has all rows. So the core never counts a joiner that lacks
- * some, and names another donor if this one goes.
+ * Invariant: the last chunk is sent only when the joiner has all rows. So the core never counts a joiner that lacks
+ * some as a replica, and picks another donor if this one fails.
  */
 import { must } from '../../../../lib/assert.js';
 import type { GroupItem, TransferToken, ViewInfo } from '../../../../lib/events.js';
@@ -22,19 +22,22 @@ import { behind, withHeads } from '../transfer/head.js';
 import { refusing, startInstead } from '../transfer/donor.js';
 import { addState } from '../compaction/snapshots.js';
 
-/** No state begins with these bytes: see ../state-head.ts. */
+/** No state begins with these bytes: see transfer/head.ts. */
 const mark = Uint8Array.of(0xff, 0xff, 0xff, 0xfc);
 /** Fewer rows than this travel in the state, if they are all in memory. In bytes. */
 const lentBytesMin = 64 * 1024;
 
-/** True if the member's state cannot be sent as it is, or should not. */
+/** True if the state's rows have to be transferred separately: some are on disk, or they are too large. */
 export function hasRowsToLend({ host, group, replica }: LocalMember): boolean {
   const tablets = host.shards.routes.get(group)?.rows ? tabletsIn(replica.state) : [];
   if (tablets.some(({ base }) => base)) return true;
   return totalOf(host.shards.tablets, tablets, 'bytes') >= lentBytesMin;
 }
 
-/** That of the member's state in its present view, or at the start of the next. Those who go on have delivered the same. */
+/**
+ * Names the member's state in its present view, or at the start of the next, and the states that it descends from.
+ * Members that survive a view change have delivered the same messages, so it descends from the state of each.
+ */
 export function descentOf({ host, replica: { viewInfo } }: LocalMember, view: ViewInfo): Descent {
   const sourceOf = ({ domain, id }: ViewInfo, node: string): string => `${domain} ${id} ${node}`;
   const source = sourceOf(view, host.incarnation.id);
@@ -63,7 +66,7 @@ export function lendStates(member: LocalMember, tokens: readonly TransferToken[]
   for (const token of tokens) startInstead(member, token, () => encoderFor(token));
 }
 
-/** Holds the last chunk back until the loan is returned. */
+/** Holds the last chunk back until the joiner has fetched all rows. */
 function endingWith(loan: RowLoan, encoder: SnapshotEncoder): SnapshotEncoder {
   return {
     async next() {

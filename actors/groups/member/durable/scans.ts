@@ -1,10 +1,10 @@
 /**
- * Scans the directory for the logs of groups. A {@link Scan} lists whole folders and blocks the event loop,
+ * Scans the directory for the write-ahead logs of groups. A {@link Scan} lists whole folders and blocks the event loop,
  * and each group that is ready asks for a configuration change. So groups that start together share scans, a batch at a
  * time.
  *
- * Invariant: a group gets only the result of a scan that began after it had asked, and after it had written its blank
- * log.
+ * Invariant: a group gets only the result of a scan that began after it had asked, and after it had written its *blank*
+ * log, which marks an incarnation without a state.
  */
 import { fieldsOf } from '../../../../lib/durable/records.js';
 import type { DomainId } from '../../../../lib/ids.js';
@@ -13,7 +13,7 @@ import type { Disk, WriteAheadLog, Scan } from '../../host/wal/write-ahead-log.j
 
 /** More groups would hold up the event loop while they create their files. */
 const batchMax = 128;
-/** A group that has waited for so many milliseconds takes all copies of its stored rows. */
+/** A group first leaves extra copies of its stored rows to other processes. After so many milliseconds it takes all. */
 const modestMillis = 3000;
 
 /**

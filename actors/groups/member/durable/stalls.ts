@@ -1,11 +1,11 @@
 /**
- * Disk stalls. Every write of a durable group waits for the disks of all members (rule P2). So a member steps out if
- * its disk hangs for a timeout, or makes writes wait for longer than `limits.behindMax`. It comes back when the disk is
- * quick again.
+ * Disk stalls. Every write of a durable group waits for the disks of all members (rule P2). So a member *steps out*,
+ * that is, leaves the group, if its disk hangs for a `timeout`, or makes writes wait for longer than
+ * `limits.behindMax`. It comes back when the disk is quick again.
  *
  * The member first tells the others that its disk stalls. Each of them tries a sync, and answers if that was quick. The
- * member steps out only after such an answer. So nobody goes if all share the disk that hangs, or if nobody else has the
- * state. To step out is to leave the group, so P2 holds as before.
+ * member steps out only after such an answer. So nobody leaves if all share the disk that hangs, or if nobody else has
+ * the state.
  */
 import type { NodeId } from '../../../../lib/ids.js';
 import { hasState, isCurrent, isDiscarding, isGone, isJoined, isLeaving } from '../../../../lib/member-phase.js';
@@ -19,9 +19,9 @@ import { giveUpLog, othersOf } from './failing.js';
 const stallMillis = 200;
 /** A call that has much to write gets more time before it counts as hung. */
 const bytesPerMilli = 8 * 1024;
-/** A process that has stood still needs some turns to learn that a call has ended. */
+/** After a process pause, the event loop needs some turns to learn that a disk call has finished. */
 const pollsMin = 4;
-/** The log names a disk after this many stalls, at most once in this time. A single stall is no news. */
+/** Warns of a disk after this many stalls, at most once in the interval below. A single stall is normal. */
 const stallsToName = 3;
 const nameEveryMillis = 60_000;
 const slowRemedy = 'If this repeats, give that node a faster disk, or less load';
@@ -66,7 +66,7 @@ function poll(host: Host, wal: WriteAheadLog): void {
   if (now - since < stallOf(host)) return;
   // an answer from before this member has asked may be older than the stall
   if (stall.answeredAt < since + stallOf(host)) stall.answeredAt = -Infinity;
-  // whoever has answered may be gone, and only joiners left
+  // after a view change the member that answered may be gone, leaving only joiners
   if (stall.answeredIn !== wal.current?.cursor.view?.id) stall.answeredAt = -Infinity;
   // if the disk is shared and has just come back, the answer may have been quicker than this member's own call
   const isAlone = stall.answeredAt > -Infinity && now - stall.answeredAt >= limitOf(host) / 4;
@@ -81,7 +81,7 @@ function poll(host: Host, wal: WriteAheadLog): void {
 /** Why the member has to step out; undefined if it need not. */
 function faultOf({ host }: LocalMember, wal: WriteAheadLog, call: OpenCall, now: number): string | undefined {
   const { timeout, behindMax = Infinity } = host.options;
-  // a large state must get onto a slow disk in the end
+  // the allowance doubles with each failed join, so that a large state reaches a slow disk in the end
   const patience = wal.current ? 1 : 2 ** wal.stall.joinsInVain;
   if (call.polls >= pollsMin && now - call.since >= timeout + (patience * call.bytes) / bytesPerMilli)
     return `the disk of ${host.incarnation.id} has not answered for ${Math.round(now - call.since)} ms`;
@@ -93,14 +93,15 @@ function stepOut(member: LocalMember, wal: WriteAheadLog, why: string): void {
   const others = othersOf(member);
   if (others.length === 0) return;
   wal.stall.joinsInVain = wal.current ? 0 : wal.stall.joinsInVain + 1;
-  // the next membership begins after this one's work
+  // the next membership waits for this WAL's pending work, so the member rejoins only when the disk is quick
   wal.later(() => awaitQuickDisk(member, wal, others));
   wal.abandon();
   giveUpLog(member, new Error(`${why}; the member comes back when the disk is quick again`));
 }
 
 /**
- * Probes the disk until it is quick. Gives up when none is left of the members that went on: they may need this log.
+ * Probes the disk until it is quick. Stops early if all the other members are gone, since the group may then need this
+ * log.
  */
 async function awaitQuickDisk(member: LocalMember, wal: WriteAheadLog, others: readonly NodeId[]): Promise<void> {
   const { host, group } = member;

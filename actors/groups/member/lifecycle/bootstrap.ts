@@ -22,11 +22,11 @@ import { rollBackCall } from '../calling/outcome.js';
 import { isEmpty } from '../../host/member-parts/behavior.js';
 
 /**
- * Gives the bootstrapper of a group its state. That is the initial state, or the state from this member's earlier
- * incarnation in these cases, unless the group has gone on without that state (D24):
- * - The group `resumes` from it.
- * - Nobody else can have gone on from it.
- * - An operator has continued the domain without a quorum.
+ * Gives the bootstrapper of a group its state. By default that is the initial state. In these cases it is the state
+ * from this member's earlier incarnation, unless the group has moved past that state (D24):
+ * - The core has chosen that state as the latest one that a running node has (`resumes`).
+ * - This member was the only one when it was excluded.
+ * - The domain was forced to continue without a quorum.
  */
 export function bootstrapState(
   member: LocalMember,
@@ -36,7 +36,7 @@ export function bootstrapState(
   const { former } = member.life;
   member.life.former = undefined;
   if (former?.hadState && !isOutdated && (resumes || former.forced || former.wasAlone)) {
-    // on one machine a node that has outlived all others forces itself on
+    // on one machine deaths can be verified, so the last surviving node continues without an operator
     const isSoleSurvivor = former.forced && member.host.incarnation.core?.options.quorum === 'verified-deaths';
     const why = former.forced
       ? isSoleSurvivor
@@ -75,7 +75,7 @@ export function bootstrapState(
   return undefined;
 }
 
-/** Says that a group begins anew. Of sharded actors, each shard says so, and not their placement. */
+/** Logs that a group restarts from its initial state. For sharded actors each shard logs that, not their placement. */
 function logLoss({ behavior, group, log, sharded }: LocalMember, { previous, systemState }: FormerState): void {
   if (sharded) return;
   const why = `nobody has a state of '${group}' any more, and the one that this node had is from before its exclusion`;
@@ -84,12 +84,15 @@ function logLoss({ behavior, group, log, sharded }: LocalMember, { previous, sys
   else log.error(`${why}. Its data is lost: a durable group would keep it on disk`);
 }
 
-/** False for an empty or transient state that nobody else has had, and for the placement of a process that holds no shards. */
+/**
+ * False for an empty or transient state that had no other replica, and for the placement (the table of where shards
+ * live) at a process that hosts no shards.
+ */
 function mayLackWrites({ behavior, sharded }: LocalMember, { wasAlone, previous }: FormerState): boolean {
   return sharded?.isHost !== false && !(wasAlone && (behavior.isTransient || isEmpty(behavior.isEmpty, previous)));
 }
 
-/** The state of an earlier membership, with the multicasts that the membership has left undelivered. They have no other effect. */
+/** Applies the multicasts that an earlier membership left undelivered to its state, without replies or events. */
 async function withRest(member: LocalMember, replica: Replica): Promise<Replica> {
   const earlier = { ...member, replica: { ...replica, isRecovering: true } };
   adoptVersion(earlier, replica.version);

@@ -1,9 +1,10 @@
 /**
  * Drives a member through its life cycle: raises the events of lib/member-phase.ts, and carries out their effects.
  *
- * A stopped nact actor is gone at once, but a member has to apply what its group still delivers. So a member that leaves
- * is taken out of nact's tree at once: its name is free, and dispatches to it end, as users of nact expect. nact's own
- * stop, with `afterStop`, follows when the member has left. Only a member that gives way keeps its place, since it may stay.
+ * A stopped nact actor is gone at once, but a member has to apply what its group still delivers. So a member that
+ * leaves is taken out of nact's tree at once: its name is free, and dispatches to it end, as users of nact expect.
+ * nact's own stop, with `afterStop`, follows when the member has left. Only after {@link giveWay} does a member keep
+ * its place, since that leave may be called off.
  */
 import { assertNever } from '../../../../lib/assert.js';
 import { faultOf, isCurrent, isSending, type MemberEffect, type MemberEvent } from '../../../../lib/member-phase.js';
@@ -25,7 +26,7 @@ import { abandonState, endTransfers } from '../transfer/joiner.js';
 import { noteReplica, step } from '../../host/member-phase.js';
 import { failHeldOutput } from '../answering/output-commit.js';
 
-/** Steps the member and carries out the effects. */
+/** Feeds an event to the member's state machine, and carries out the effects. */
 export function advance(member: LocalMember, event: MemberEvent): void {
   for (const effect of step(member, event)) perform(member, effect);
 }
@@ -51,19 +52,22 @@ export function beginRejoin(member: LocalMember): void {
 export function beginLeave(member: LocalMember, fault?: string, isWithNode = false): void {
   const { outbox, replica } = member;
   if (member.sending.gate) endHolding(member, fault === undefined);
-  // it needs its state to send what it has accepted
+  // a state transfer is abandoned only if no multicast waits: the member needs the state before it can send them
   const dropsTransfer = replica.arrival.incoming !== undefined && outbox.last <= outbox.accepted;
   advance(member, { kind: 'leave', fault, dropsTransfer, isWithNode });
 }
 
-/** Begins to leave because others have the state. An active member in memory stays if it turns out to have the last copy. */
+/**
+ * Begins to leave because other replicas have the state. An active member that is not durable stays after all if it
+ * turns out to have the last copy.
+ */
 export function giveWay(member: LocalMember): void {
   if (member.isDurable || member.phase.kind !== 'active' || !isCurrent(member)) return beginLeave(member);
   if (member.sending.gate) endHolding(member, true);
   advance(member, { kind: 'give-way' });
 }
 
-/** Begins to leave at the user's wish. A member that has something to hand over does that first. */
+/** Begins to leave at the user's wish. Awaits the member's `handOver` hook first, if it has one. */
 export function requestLeave(member: LocalMember): void {
   if (member.life.handOver) void member.life.handOver().then(() => beginLeave(member));
   else beginLeave(member);
@@ -75,7 +79,10 @@ export function finish(member: LocalMember, cause: Error, status: 'left' | 'excl
   advance(member, { kind: 'end', error, status, fault: undefined });
 }
 
-/** The actor has taken the last item of an ended incarnation. Unless the member waits, it has asked to join already. */
+/**
+ * Called when the actor has applied the last item of a former incarnation. Resets the replica, and joins the group
+ * unless the member has asked to join already.
+ */
 export function catchUp(member: LocalMember, why: string): void {
   endMembership(member, why);
   renewMembership(member);
@@ -129,7 +136,7 @@ function joinGroup(member: LocalMember): void {
   if (isSending(member)) for (const event of member.sending.takeHeld()) tell(host, event);
 }
 
-/** Ends what waits for a membership that is over: a `restore`, and flushes, which covered what was delivered in it. */
+/** Aborts whatever depends on a membership that has ended: a running `restore`, delayed results, and flushes. */
 function endMembership(member: LocalMember, why: string): void {
   const { replica, stream, group } = member;
   replica.view = replica.viewInfo = stream.view = undefined;
@@ -139,7 +146,9 @@ function endMembership(member: LocalMember, why: string): void {
   if (!member.merging) endToldFlushes(member, new NotAMember(group, why));
 }
 
-/** Only the state stays. A plain member goes on with it, and a replicated one keeps it for `afterStop`. */
+/**
+ * Resets the replica except for its state. A plain member goes on with it; a replicated one keeps it for `afterStop`.
+ */
 function renewMembership(member: LocalMember): void {
   const { structures, state } = member.replica;
   member.replica = new Replica(structures === undefined, state);
@@ -160,7 +169,9 @@ function backOff(member: LocalMember): void {
   if (pause === 0) joinPrepared(member);
 }
 
-/** A member of a stored shard first fetches most rows, since its group would wait for them. */
+/**
+ * Joins the group. A shard with stored rows prefetches most of them first, so that its group need not wait for them.
+ */
 function joinPrepared(member: LocalMember): void {
   const prefetched = member.host.shards.routes.get(member.group)?.rows?.prefetch();
   if (prefetched) void prefetched.then((mayJoin) => mayJoin && join(member));
@@ -200,7 +211,9 @@ function cleanUp(member: LocalMember, why: Error, status: 'left' | 'excluded'): 
   if (host.members.get(group) === member) vacate(member, why.message);
 }
 
-/** Gives the member's place to its successor, if it has one. */
+/**
+ * Frees the group's slot at this node. A successor, a member that was spawned while this one was leaving, joins now.
+ */
 function vacate(member: LocalMember, why: string): void {
   const { host, group } = member;
   host.members.remove(group);
@@ -211,7 +224,7 @@ function vacate(member: LocalMember, why: string): void {
   else forgetOutbox(member, why);
 }
 
-/** The WAL stays known until its files are closed, because the group's next member has to wait for that. */
+/** The WAL stays registered until its files are closed, because the group's next member has to wait for the close. */
 function closeWal({ host: { disk }, group }: LocalMember): void {
   const wal = disk?.wals.get(group);
   void wal?.close().then(() => disk?.wals.get(group) === wal && disk.wals.delete(group));

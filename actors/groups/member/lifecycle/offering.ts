@@ -1,9 +1,9 @@
 /**
- * How a member that has come back from a component brings its states to the group.
+ * After a partition heals, a member offers the group the states that it has *carried* over from its component.
  *
- * They travel in its first multicast, so whatever it sends next takes effect after the merge (X8). The member holds
- * that multicast back until it has the group's state. If the group's state contains its states by then, the multicast
- * stays empty.
+ * The states travel in its first multicast, so whatever it sends next takes effect after the merge (X8). The member
+ * holds that multicast back until it has the group's state. If the group's state already contains the carried states by
+ * then, the multicast stays empty.
  */
 import { hasState, isCurrent } from '../../../../lib/member-phase.js';
 import type { LocalMember } from '../../host/local-member.js';
@@ -14,9 +14,7 @@ import { traceAt } from '../merging/tracing.js';
 import { advance } from './lifecycle.js';
 import { contains } from '../merging/contents.js';
 
-/**
- * A member waits a timeout for an older member of its component to send the state, and one more per this many chunks.
- */
+/** A member waits one `timeout` for an older member of its component to send the state, plus one per so many chunks. */
 const chunksPerTimeout = 64;
 
 /** Drops the states that the group's state contains. */

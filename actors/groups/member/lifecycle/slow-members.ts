@@ -3,8 +3,9 @@
  * keep up. With `limits.behindMax`, such a member leaves after that time and comes back with the group's state, which
  * costs less than applying what it has missed.
  *
- * If all members were behind at once and left, the state would be lost. So the oldest member leaves only when the second
- * oldest offers *relief*. That one has applied everything, and from then on stays as if it were the oldest.
+ * If all members were behind at once and left, the state would be lost. So the oldest member leaves only when the
+ * second oldest offers *relief*. The second oldest does so when it has applied everything, and then promises not to
+ * leave for being slow.
  */
 import { canRelieve, isBehind, isDispensable } from '../../../../lib/inspection/inspect.js';
 import { isGone, isSettled } from '../../../../lib/member-phase.js';

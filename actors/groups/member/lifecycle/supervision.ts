@@ -12,7 +12,7 @@
  * alike, so otherwise all replicas would stop and the state would be lost.
  *
  * Nothing is undone. If the function changed its state before it threw, it did so at every replica, so the replicas
- * stay equal. If only one replica threw, it finds out and fetches the state anew (comparing/omissions.ts).
+ * stay equal. If only one replica threw, it finds out and fetches the state anew (repairing/omissions.ts).
  */
 import { hasState } from '../../../../lib/member-phase.js';
 import { summaryOf } from '../../../storage/codec/thrown.js';
@@ -97,7 +97,7 @@ export function keepState(message: unknown, error: unknown, ctx: unknown, child?
     return stopChild;
   }
   if (!hasState(member)) {
-    // the holders tell of their purge, and the joiner tries again
+    // not logged if the donor is about to purge its shard: the donor logs that, and the joiner retries
     if (!summaryOf(error).includes(purgesFirst)) say('an actor without an onCrash stops, as it threw and has no state');
     return stop;
   }
@@ -128,7 +128,7 @@ export async function resetMember(member: LocalMember): Promise<void> {
     const state = initialState(member);
     if (member.replica.systemState?.timers.size)
       member.log.warn(`the timers of '${member.group}' end by its reset; set those again that it still needs`);
-    // they belong to the state that is given up. What it has sent still arrives
+    // timers belong to the discarded state. Sends that were made before still arrive
     cancelAll(member);
     // awaits only a promise, so that otherwise the new state is there when the call returns
     installState(member, isPromise(state) ? await state : state);

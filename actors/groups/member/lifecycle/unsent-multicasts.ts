@@ -1,14 +1,14 @@
 /**
- * Carries multicasts over from one membership in a group (host/replica/replica.ts) to the next: those that a member
- * has accepted from its user, but flow control has not let in yet.
+ * Carries multicasts over from one *membership* (an unbroken time in a group) to the next: those that a member has
+ * accepted from its user, but that flow control has not admitted to the core yet.
  *
  * No other member can have seen these. So the member sends them once it is in its group again, in a new incarnation of
  * its node or after fetching the state anew. It sends them once, in the same order, and before anything that it has
  * accepted since. They get new numbers, and their receipts and the reads that wait for them follow. A multicast that
- * was let in but is not stable may have been delivered, and is never sent again.
+ * was admitted but is not stable may have been delivered, and is never sent again.
  *
- * Only messages of the user are carried over. Messages among the members, questions, and requests of other nodes belong
- * to one membership.
+ * Only messages of the user are carried over. Internal messages, calls of `ask`, and requests of other nodes belong to
+ * one membership.
  */
 import type { GroupItem, NodeEvent } from '../../../../lib/events.js';
 import type { NodeId } from '../../../../lib/ids.js';
@@ -61,7 +61,7 @@ export function noteEnd(member: LocalMember, end: Extract<GroupItem, { kind: 'fa
   log.warn(`multicasts ${first} to ${last} of '${group}' failed: ${why}. ${resendRemedy}`);
 }
 
-/** Puts what is left of an earlier membership in this incarnation ahead of what the member has held back since. */
+/** Queues the unsent multicasts of the previous membership in this incarnation ahead of those buffered since. */
 export function carryAcrossJoin(member: LocalMember): void {
   const { outbox, host, merging } = member;
   const { held } = member.sending;
@@ -76,8 +76,8 @@ export function carryAcrossJoin(member: LocalMember): void {
 }
 
 /**
- * Moves what nobody else can have seen from the outbox of the former incarnation to that of the new one. If the actor
- * has a `restore`, that function gets these messages instead.
+ * Moves the unsent multicasts from the outbox of the former incarnation to that of the new one. If the actor has a
+ * `restore`, that function gets these messages instead.
  */
 export function carryOver(member: LocalMember, former: Outbox, node: NodeId): NodeEvent[] {
   const isCurrent = member.host.members.get(member.group) === member;
@@ -166,8 +166,8 @@ function neverSent(
 }
 
 /**
- * Puts the events behind an empty multicast, which keeps a place for the states of a component (X8). Open flushes
- * follow them.
+ * Queues the events behind an empty multicast, which reserves the first place for the states that the member carries
+ * over from a partition (X8). Pending flushes follow the events.
  */
 function behindPlaceholder(
   member: LocalMember,
@@ -190,7 +190,7 @@ function moveAll(member: LocalMember, former: Outbox, events: readonly NodeEvent
   const ofUser = new Set(former.waiting.between(1, former.last).map(({ number }) => number));
   const kept = new Map([...former.kept].map(({ number, message }) => [number, message]));
   const moved: Moved[] = [];
-  // within one incarnation, everything that was let in is stable by now, and the new state includes it
+  // within one incarnation, everything that the core has accepted is stable by now, and the new state includes it
   const placed = outbox === former ? outbox.accepted : 0;
   if (outbox === former) closeAll(outbox);
   const told = events.map((event) => {
@@ -215,8 +215,9 @@ interface Moved {
 }
 
 /**
- * Makes a read wait for the same multicasts under their new numbers. A linearizable read whose marker was not sent
- * fails, unless the marker is sent now.
+ * Makes a read wait for the same multicasts under their new numbers. A linearizable read waits for a marker multicast
+ * of its own. If the core never accepted that marker and it is not among the moved ones, the read stays behind, and
+ * fails.
  */
 function moveRead(waiter: Waiter, outbox: Outbox, moved: readonly Moved[], placed: number): void {
   if (waiter.marker <= placed) waiter.marker = 0;

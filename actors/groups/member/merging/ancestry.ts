@@ -1,6 +1,7 @@
 /**
- * Keeps track of what has gone into a state, so that no component is merged twice and none is left out (X7).
- * host/replica/merging.ts describes the data.
+ * Maintains the *ancestry* of a partitionable group's state: a version vector of what has gone into it. So after a
+ * partition no component's state is merged twice, and none is left out (X7). Its *marks* are hashes of the delivery
+ * order in a view. host/replica/merging.ts describes the data.
  */
 import type { Delivery, ViewInfo } from '../../../../lib/events.js';
 import { missingMax } from '../../../../lib/limits.js';
@@ -34,7 +35,7 @@ export function noteView(member: LocalMember, view: ViewInfo): void {
 /** A member may have installed this many views that the others have not. */
 const ownMarksMax = 4;
 
-/** Ends a view: leaves a mark for each of its senders. */
+/** Ends a view: adds a mark for each sender, which stands for the order up to that sender's last multicast. */
 function markOrders(member: LocalMember): void {
   const ancestry = ancestryOf(member);
   ancestry.senders.forEach((key, rank) => {
@@ -46,8 +47,8 @@ function markOrders(member: LocalMember): void {
 }
 
 /**
- * The contents at the end of a membership. The group may have applied this member's multicasts in another order, with
- * other results than those that the member has told its user. Its own marks show that (X10).
+ * The version vector at the end of a membership. The group may have applied this member's multicasts in another order,
+ * with other results than those that the member has told its user. Its own marks show that (X10).
  */
 export function finalContents(member: LocalMember): MergedContents {
   markOrders(member);
@@ -71,7 +72,7 @@ export function noteMerged(member: LocalMember, other: MergedContents): void {
   unite(ancestryOf(member).contents, other);
 }
 
-/** Checks contents that another member has sent. Throws {@link NotDecodable}. */
+/** Validates a version vector that another member has sent. Throws {@link NotDecodable}. */
 export function asContents(value: unknown): MergedContents {
   if (value instanceof Map && [...value].every(([key, last]) => typeof key === 'string' && Number.isSafeInteger(last)))
     return value as MergedContents;

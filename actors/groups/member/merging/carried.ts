@@ -1,5 +1,6 @@
 /**
- * Carried states: when its component ends, a member keeps the last state as bytes until the group has merged it (X9).
+ * *Carried* states. When a partition heals and its component ends, a member keeps the component's last state as bytes
+ * until the group has merged it (X9).
  */
 import { carriedBytesMax } from '../../../../lib/limits.js';
 import { hasState, isGone } from '../../../../lib/member-phase.js';

@@ -1,6 +1,7 @@
 /**
- * Compares, unites and bounds the version vectors that say what has gone into states (see host/replica/merging.ts). In doubt a
- * state counts as not contained, so it is merged.
+ * Compares, unites and bounds the version vectors that say what has gone into states (see host/replica/merging.ts). In
+ * doubt a state counts as not contained, so it is merged. A *mark* is an entry whose key begins with `~`: a hash that
+ * stands for a delivery order, or for a whole merged state.
  */
 import { createHash } from 'node:crypto';
 import { ancestorsMax } from '../../../../lib/limits.js';
@@ -13,7 +14,7 @@ export function keyOf(text: string): string {
 
 const isMark = (key: string): boolean => key.startsWith('~');
 
-/** A mark that stands for all entries but the marks. The members of a component have the same. */
+/** A mark that stands for all ordinary entries. It is the same at all members of a component. */
 function markOfAll(contents: MergedContents): string {
   const entries = [...contents].filter(([key]) => !isMark(key));
   return `~${keyOf(entries.map(String).sort().join())}`;
@@ -35,7 +36,9 @@ export function unite(own: MergedContents, other: MergedContents): void {
   raise(own, markOfAll(other), 0);
 }
 
-/** Replaces the oldest entries by one, if there are too many. Only a state that has had them all has that one. */
+/**
+ * If there are too many entries, replaces the oldest by one hash of them. Only a state that had them all has that hash.
+ */
 export function shorten(contents: MergedContents): void {
   if (contents.size <= ancestorsMax) return;
   const oldest = [...contents].slice(0, -ancestorsMax / 2);

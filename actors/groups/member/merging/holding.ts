@@ -1,4 +1,7 @@
-/** What becomes of the states and multicasts that a merging member holds: it sends them, or reports their loss (X9). */
+/**
+ * After a partition, a member buffers its component's states and its own new multicasts until it is back in the group.
+ * This file sends them, or reports their loss if the member ends first (X9).
+ */
 import type { LocalMember } from '../../host/local-member.js';
 import { tell } from '../../host/host.js';
 import type { Merging } from '../../host/replica/merging.js';

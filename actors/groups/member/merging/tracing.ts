@@ -1,9 +1,9 @@
-/** Writes the records from which the checker works out what has gone into a state. */
+/** Writes the records of the protocol trace from which the trace checker works out what has gone into a state. */
 import type { ViewInfo } from '../../../../lib/events.js';
 import type { LocalMember } from '../../host/local-member.js';
 import { recordMerging } from '../../host/host.js';
 
-/** What a member does with a carried state. */
+/** What a member does with a state that it has carried over from a partition. */
 type CarryAction = { readonly c: string } & (
   | { readonly e: 'carry' | 'contained' | 'adopt' }
   | { readonly e: 'merge'; readonly m: readonly string[] }

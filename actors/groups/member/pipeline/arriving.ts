@@ -1,4 +1,4 @@
-/** The steps by which an item of the core gets into a member's mailbox. pipeline.ts has their order. */
+/** The steps by which an item from the core (the protocol in lib/) enters a member's mailbox. See pipeline.ts. */
 import { assertNever } from '../../../../lib/assert.js';
 import type { GroupItem } from '../../../../lib/events.js';
 import { type LocalMember, schedule } from '../../host/local-member.js';
@@ -41,17 +41,17 @@ function takeNotice(member: LocalMember, { notice, from }: GroupItem & { kind: '
   }
 }
 
-/** Notes what the member has to know of an item even while its actor is busy. */
+/** Does the bookkeeping for an item that cannot wait until a busy actor takes the item from the mailbox. */
 export function noteArrival(member: LocalMember, item: GroupItem): void {
   if (item.kind === 'deliveries') noteMessagesOfUsers(member, item);
-  // the limit of the queue counts the multicasts that the core has not accepted
+  // `queueLengthMax` counts the multicasts that the core has not accepted yet
   else if (item.kind === 'progress') noteAccepted(member.outbox, item.accepted);
   else if (item.kind === 'failed') noteAccepted(member.outbox, item.first - 1 + item.maybeDelivered);
-  // the core takes no more multicasts of this membership
+  // a partition has healed: the core accepts no more multicasts until the member has rejoined
   else if (item.kind === 'heal') advance(member, { kind: 'heal' });
 }
 
-/** False for a report of progress about which the actor would do nothing. It then needs no batch. */
+/** False for a progress report that changes nothing for the actor. Dropping the report saves a batch. */
 export function isForActor({ outbox, replica }: LocalMember, item: GroupItem): boolean {
   if (item.kind !== 'progress') return true;
   return item.stable > outbox.stable || (replica.comparing.omissions?.toTell.size ?? 0) > 0;
@@ -72,7 +72,7 @@ export function enqueueOver(member: LocalMember, status: 'left' | 'excluded', wh
   schedule(member);
 }
 
-/** Handles the items about this member's own multicasts at once, ahead of everything else in the mailbox. */
+/** Applies the core's reports on this member's own multicasts at once, ahead of everything else in the mailbox. */
 export function takeLastWords(
   member: LocalMember,
   kinds: readonly ('progress' | 'failed')[] = ['progress', 'failed'],

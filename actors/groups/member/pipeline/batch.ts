@@ -43,7 +43,7 @@ function applyItems(member: LocalMember, budget: Budget): void {
   finishBatch(member);
 }
 
-/** True while replies to this client pile up (rule R12). */
+/** Backpressure: true while the send queue for replies to this client is full (rule R12). */
 function isFull({ host: { incarnation } }: LocalMember, { client }: RequestId): boolean {
   return !!incarnation.core && linkIsFull(incarnation.core, client);
 }
@@ -62,7 +62,9 @@ function pauseForCheckpoint(member: LocalMember): void {
   });
 }
 
-/** Such items leave the state alone. They are frequent, and would use up the credit of the mutation guard. */
+/**
+ * Such items never touch the state. They are frequent, so a check for each would use up the mutation guard's budget.
+ */
 function isAboutReceipts({ kind }: Item): boolean {
   return kind === 'progress' || kind === 'settled' || kind === 'durable';
 }
@@ -73,9 +75,9 @@ async function continueAfter(member: LocalMember, pending: Promise<void>, budget
   try {
     await pending;
     if (!member.batch.resume(pending)) return;
-    // until the batch ends, what it has applied counts as backlog, and a full one holds up the node's requests
+    // applied bytes count as backlog until the batch ends, and a full backlog blocks this node's requests
     const isLarge = 4 * member.replica.consumed > member.host.options.backlogBytesMax;
-    // promises alone never give the event loop its round
+    // awaiting promises alone would never yield to the event loop
     if (budget.isSpent || isLarge) finishBatch(member);
     else applyItems(member, budget);
   } catch (error) {

@@ -19,14 +19,15 @@ import { stateWithout } from '../calling/undefined-result.js';
 import { hintBytesMax } from '../comparing/recording.js';
 import { commitCall } from '../calling/outcome.js';
 
-/** True for a request that its client has sent again, and that the group has applied before. The core repeats the reply. */
+/** True for a client's retransmission of a request that the group has applied. The core resends the reply. */
 export function isRepetition(item: Delivery): boolean {
   return item.request?.repeated === true && !isIndirect(item);
 }
 
 /**
- * Drops a multicast, because the member gives its state up. The source of a batch of sends still learns how far it has
- * come: otherwise the send at which all members have stopped would stop each of their successors too.
+ * Drops a multicast, because the member is discarding its state. A batch of another group's sends is still
+ * acknowledged. Otherwise that group would retransmit a send that has stopped all members, and so stop their
+ * replacements too.
  */
 export function discard(member: LocalMember, item: Delivery): void {
   markApplied(member, item);
@@ -46,7 +47,7 @@ export function callFunction(member: LocalMember, item: Delivery, message: unkno
   return call(member, member.behavior.f, member.replica.state, message, ctx);
 }
 
-/** A function of its own, because a closure in {@link callFunction} would take memory at each call. */
+/** Calls the user's function in a tracing span. Separate, so that {@link callFunction} allocates no closure. */
 function callInSpan(member: LocalMember, item: Delivery, message: unknown, ctx: Context): unknown {
   const run = (): unknown => call(member, member.behavior.f, member.replica.state, message, ctx);
   const context = traceContextOf(item);
@@ -70,7 +71,7 @@ export function finishDelivery(
   publishDelivery(member, item, message, from);
 }
 
-/** {@link finishDelivery} for an asynchronous function. A function of its own, so that its callers make no closure. */
+/** {@link finishDelivery} for an asynchronous function. Separate, so that its callers allocate no closure. */
 export function finishLater(
   member: LocalMember,
   item: Delivery,
@@ -87,8 +88,8 @@ function publishDelivery({ stream }: LocalMember, item: Delivery, message: unkno
 }
 
 /**
- * Ends each delivery, whatever has become of it. Moves the replica's position and time on, and counts the bytes for flow
- * control. For a multicast of this node, the receipt's `delivered` resolves.
+ * Ends every delivery, whether it was applied or skipped. Advances the replica's position and time, and counts the
+ * bytes for flow control. For a multicast of this node, the receipt's `delivered` resolves.
  */
 export function markApplied(member: LocalMember, item: Delivery): void {
   member.replica.consumed += item.end - item.start;

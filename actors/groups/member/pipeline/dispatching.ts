@@ -11,7 +11,7 @@ export function sendDispatch(member: LocalMember, message: unknown, sender: unkn
   if (sender !== undefined && !(sender instanceof Nobody)) member.outbox.senders.set(number, sender);
 }
 
-/** Keeps a copy of the message until the group's earlier sends have reached a slow target. */
+/** Backpressure: queues a copy of the message until a slow target has caught up with the group's `ctx.send` calls. */
 export function holdDispatch(member: LocalMember, message: unknown, sender: unknown): void {
   const go = (copy: unknown) => sendDispatch(member, copy, sender);
   holdMessage(member, message, { order: member.settings.order, isDispatch: true }, go, (error) =>

@@ -1,6 +1,6 @@
 /**
- * What a member does with the items of its mailbox that are no messages: views, its state, and the core's reports on its
- * multicasts and its membership. They keep their place among the messages.
+ * Applies the items of a member's mailbox that are not messages: views, chunks of a state transfer, and reports of the
+ * core (the protocol in lib/) on multicasts and membership. They are applied in order with the messages.
  */
 import { assertNever } from '../../../../lib/assert.js';
 import type { GroupItem } from '../../../../lib/events.js';
@@ -76,12 +76,12 @@ export function applyEvent(
   }
 }
 
-/** No other member has a state, so the group begins with that of this one. */
+/** No other member has a state, so this member supplies the group's first one. */
 function bootstrapGroup(member: LocalMember, item: GroupItem & { kind: 'found' }): Promise<void> | undefined {
   const { replica, merging } = member;
   clearOmissions(replica.comparing, 0);
   if (replica.structures) bootstrapTable(replica.structures);
-  // a transfer that broke off may have brought these parts of another state
+  // an interrupted state transfer may have left these parts of another state
   replica.systemState = replica.failed = replica.ancestry = undefined;
   if (member.settings.kind === 'plain') return undefined;
   replica.bootstrapper = true;
@@ -95,7 +95,10 @@ function bootstrapGroup(member: LocalMember, item: GroupItem & { kind: 'found' }
   return bootstrapState(member, item);
 }
 
-/** True if the group loses nothing by its initial state: a shard on record, or the placement of shards on disk. */
+/**
+ * True if starting from the initial state loses nothing, because the group is a shard or a placement (the table of
+ * where shards live) whose data is recorded elsewhere.
+ */
 function isKeptElsewhere({ host, group }: LocalMember): boolean {
   const records = host.incarnation.core?.membership.ledger.groupRecords;
   return (
@@ -127,7 +130,7 @@ function takeStatus(member: LocalMember, item: GroupItem & { kind: 'status' }): 
   showStatus(member, item.status, item.why);
 }
 
-/** A member that leaves concludes no poll, so one that stays after all does that now. */
+/** The member has called off its leave. Concludes the comparisons of replicas that it suspended while leaving. */
 function takeStay(member: LocalMember): void {
   advance(member, { kind: 'stay' });
   const { viewInfo } = member.replica;

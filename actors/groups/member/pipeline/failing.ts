@@ -1,6 +1,6 @@
 /**
- * The steps after a function of the user has thrown, or a message could not be decoded. The member leaves that one item
- * out, and its supervisor sees that item, not the rest of the batch.
+ * The steps after a function of the user has thrown, or a message could not be decoded. The member skips that one item.
+ * If a function threw, the supervisor sees that item, not the rest of the batch.
  */
 import type { Delivery } from '../../../../lib/events.js';
 import { hasState, isDiscarding, isJoined, isLeaving } from '../../../../lib/member-phase.js';
@@ -36,7 +36,7 @@ export function failItem(member: LocalMember, item: Taken, message: unknown, err
   });
 }
 
-/** {@link failItem} for an asynchronous function. A function of its own, so that its callers make no closure. */
+/** {@link failItem} for an asynchronous function. Separate, so that its callers allocate no closure. */
 export function failIfRejected(
   member: LocalMember,
   item: Taken,
@@ -47,7 +47,7 @@ export function failIfRejected(
 }
 
 function failDelivery(member: LocalMember, item: Delivery, message: unknown, error: unknown): Promise<void> {
-  // its store has failed, which is no fault of the message: the other replicas apply and answer that
+  // the local disk has failed, which is no fault of the message: the other replicas apply and answer it
   if (error instanceof DiskFailed && isDiscarding(member)) {
     rollBackCall(member);
     discard(member, item);
@@ -69,7 +69,7 @@ function failDelivery(member: LocalMember, item: Delivery, message: unknown, err
   });
 }
 
-/** Lets the supervisor decide, and calls `conclude` once that is carried out. */
+/** Lets the supervisor decide, and calls `conclude` once the decision is carried out. */
 function supervise(
   member: LocalMember,
   item: Taken,

@@ -1,6 +1,6 @@
 /**
- * When two domains of one name meet, one with confirmed writes takes precedence over one without. So a member tells its
- * core when it has applied the first write.
+ * When two domains (clusters) of the same name discover each other, one with confirmed writes takes precedence over one
+ * without. So a member tells its node's core when it has applied the first write.
  */
 import type { Deliveries } from '../../../../lib/events.js';
 import { hasState, isCurrent } from '../../../../lib/member-phase.js';
@@ -12,13 +12,16 @@ import { isInternal } from '../../messages/payload.js';
 import { isIndirect } from '../composing/receiving.js';
 import { isEmpty } from '../../host/member-parts/behavior.js';
 
-/** True if the node has yet to hear of a write, and this member could have one. A state that is merged is never lost. */
+/**
+ * True if the core knows of no write yet, and this member's writes count. Mergeable and transient states do not count:
+ * the former are never lost, and the latter are soon overwritten.
+ */
 function isWatched({ host, settings, merging, behavior }: LocalMember): boolean {
   if (host.incarnation.core?.membership.isWritten !== false) return false;
   return settings.kind === 'replicated' && !merging && !behavior.isTransient;
 }
 
-/** Notes whether the actor is about to get messages of users. */
+/** Notes whether these deliveries include a message for the user's function. */
 export function noteMessagesOfUsers(member: LocalMember, deliveries: Deliveries): void {
   if (isWatched(member))
     member.replica.hasMessages ||= eachOf(deliveries).some((item) => !isInternal(item) || isIndirect(item));

@@ -1,4 +1,7 @@
-/** Calls the user's `merge` for the states that a member has brought back from its component. */
+/**
+ * Calls the user's `merge` after a partition has healed. A *carried* state is the last state of one component of the
+ * partition, which a member has brought back to the group.
+ */
 import type { Delivery } from '../../../../lib/events.js';
 import { isGone } from '../../../../lib/member-phase.js';
 import { summaryOf } from '../../../storage/codec/thrown.js';
@@ -53,7 +56,7 @@ async function mergeOne(member: LocalMember, { merge }: Merging, item: Delivery,
   log.info(`'${group}' has merged the state of the side of ${m.join(', ')}`);
 }
 
-/** Gives the bootstrapper of a group the last state that it has brought along. */
+/** Bootstraps a group from the latest state that this member has carried over from a partition. */
 export async function bootstrapWith(member: LocalMember, merging: Merging): Promise<void> {
   const carried = must(merging.carried.at(-1), 'a carried state');
   installState(member, await stateOf(member, carried));

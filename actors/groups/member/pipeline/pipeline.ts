@@ -2,34 +2,37 @@
  * The path of a message through a replicated actor, from `dispatch` to the user's function and on to its answer. This file
  * has the order of the steps. The files beside it have the steps themselves.
  *
+ * A *member* is one node's replica of the actor. The *core* is the multicast protocol in lib/. It delivers *items*
+ * (messages, views and progress reports) to the member's mailbox. A *receipt* is what `multicast` returns.
+ *
  *   at the sender          step                   what happens
- *   dispatchMessage ┬►     holdDispatch           waits, while the group's own sends pile up at a slow target
- *                   └►     sendDispatch           messages/sending.ts checks, encodes and numbers it, and fills the inbox.
+ *   dispatchMessage ┬►     holdDispatch           backpressure: waits while the group's sends pile up at a slow target
+ *                   └►     sendDispatch           messages/sending.ts checks, encodes and numbers it for the core.
  *                                                 `multicast` and `ask` (messages/asking.ts) begin there too
  *
  *   the core (lib/group)   orders the multicast, and delivers it to every member in the same view.
  *                          node/transport-actor.ts steps the core, and node/effects.ts passes its items on
  *
  *   at every member
- *   receive                serveAtOnce            requests from outside the group, and chunks for joiners, skip the mailbox
- *                          noteArrival
- *                          logAndPut              a durable member writes it to its log. Nothing waits for the disk here
+ *   receive                serveAtOnce            clients' requests, notices and a donor's state transfer skip the mailbox
+ *                          noteArrival            bookkeeping that cannot wait for a busy actor
+ *                          logAndPut              a durable member appends to its write-ahead log, without waiting for a sync
  *                          schedule               the run loop gives the member a batch (batch.ts)
- *   applyDelivery          discard                ends here if the member gives its state up,
+ *   applyDelivery          discard                ends here if the member is discarding its state,
  *                          isRepetition           or has applied this request before,
- *                          applyProtocolMessage   or if the message is for the library
+ *                          applyProtocolMessage   or if the message is internal to the library
  *                          decode
  *                          callFunction           `ctx.reply` hands a reply to the core. `ctx.send` and `ctx.after` are staged
  *                     ┌─   finishDelivery         commitCall: the new state, and the staged effects (calling/outcome.ts)
  *                     │                           markApplied: the position, and the receipt's `delivered`
  *        if it throws └►   failItem               rollBackCall, markApplied, and then the supervisor decides (failing.ts)
- *   finishBatch            reportConsumed         gives the senders new credit
+ *   finishBatch            reportConsumed         flow control: gives the senders new credit
  *                          answerReads
  *                          relay, keepTime        the oldest member transmits sends and fires timers
  *
  *   the answer             The core sends a reply to the asker, where messages/asking.ts resolves the `ask`. In a durable
- *                          group it first waits until every member has the message on disk. Receipts, reads and sends
- *                          wait for that in answering/output-commit.ts, which `applyEvent` calls (events.ts).
+ *                          group it first waits until every member has the message on disk. A receipt's `durable`,
+ *                          leased reads and `ctx.send` wait for that too: see answering/output-commit.ts.
  *
  * Invariant: a member applies its items one at a time, in the order of its mailbox. If a function returns a promise, the
  * next item waits for it.
@@ -74,7 +77,8 @@ import { tellOfWrites } from './first-write.js';
 
 /**
  * nact's `dispatch` to a member. It returns nothing, so the caller cannot learn that a message was dropped because the
- * queue is full, or because the member is wedged and refuses. The log and the next `flush` report it instead.
+ * queue is full, or because the member is wedged (blocked by a view change or a lost quorum) with `whileWedged:
+ * 'refuse'`. The log and the next `flush` report it instead.
  */
 export function dispatchMessage(member: LocalMember, message: unknown, sender: unknown): void {
   if (isRepeating(member)) return;
@@ -113,7 +117,7 @@ export function applyItem(member: LocalMember, item: Taken): Promise<void> | und
   }
 }
 
-/** Applies one multicast. runs.ts is a shortcut through these steps, for the plain messages of a burst. */
+/** Applies one multicast. runs.ts is a fast path through the same steps, for bursts of ordinary messages. */
 function applyDelivery(member: LocalMember, item: Delivery): Promise<void> | undefined {
   let message: unknown;
   try {
@@ -134,7 +138,7 @@ function applyDelivery(member: LocalMember, item: Delivery): Promise<void> | und
 
 /**
  * The message for the user's function. Ends the delivery and returns `noMessage` if there is none: the bytes cannot be
- * read, or they bring a send that has arrived before, or a timer that was cancelled.
+ * read, or they are a duplicate of another group's `ctx.send`, or they fire a timer that was cancelled.
  */
 function decode(member: LocalMember, item: Delivery): unknown {
   let message: unknown;
@@ -174,8 +178,8 @@ function isIdle({ mailbox, replica: { systemState, failed }, sending: { gate } }
 }
 
 /**
- * Reports what the member has consumed since the last report. The core does not know what was delivered in a former
- * incarnation, so that is not reported.
+ * Flow control: reports to the core how many bytes the member has applied since the last report. Bytes from a former
+ * incarnation of the node are left out, because the present core never delivered them.
  */
 function reportConsumed(member: LocalMember): void {
   if (member.replica.consumed === 0) return;

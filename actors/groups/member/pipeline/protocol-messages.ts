@@ -32,7 +32,9 @@ import { markApplied } from './delivering.js';
 import { failIfRejected } from './failing.js';
 import { takeCarried } from './merges.js';
 
-/** True for such a multicast. Sends of other groups and timers are internal too, but they bring the function a message. */
+/**
+ * True for such a multicast. Other groups' sends and fired timers are internal too, but do reach the user's function.
+ */
 export function isProtocolMessage(item: Delivery): boolean {
   return isInternal(item) && !isIndirect(item);
 }
@@ -73,7 +75,7 @@ function passToFeature(member: LocalMember, kind: number, item: Delivery): void 
   }
 }
 
-/** A switch of versions whose upgrade throws is left out like a message. No supervisor sees it, since one might stop all replicas. */
+/** Applies a version switch, or skips it if `upgrade` throws. No supervisor is asked: it might stop all replicas. */
 async function takeSwitch(member: LocalMember, item: Delivery): Promise<void> {
   const { replica, group, log } = member;
   const before = replica.version;

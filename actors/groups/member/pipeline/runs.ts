@@ -1,9 +1,10 @@
 /**
- * Applies a *run*: multicasts that came together, and need nothing but a call of the member's function. What holds for
- * all of them is looked up once. Without runs, small messages take a fifth more processor time (`npm run bench -- rates`).
+ * The fast path. Applies a *run*: multicasts that were delivered together, and need nothing but a call of the member's
+ * function. What they have in common is looked up once. Without runs, small messages take a fifth more processor time
+ * (`npm run bench -- rates`).
  *
  * Invariant: no user can tell a run from the same multicasts one by one. So a run ends as soon as a call has changed
- * anything that it has looked up, and pipeline.ts handles whatever is unusual.
+ * anything that was looked up, and pipeline.ts handles whatever is unusual.
  */
 import type { Deliveries } from '../../../../lib/events.js';
 import { isDiscarding } from '../../../../lib/member-phase.js';
@@ -34,7 +35,7 @@ export function applyRun(member: LocalMember, among: Deliveries, most: number): 
   const { f } = member.behavior;
   const { bytes, mine } = among;
   const from = replica.view?.members[among.fromRank] as ViewMember;
-  /** The frame's memory, once a byte array has been handed out as a part of it. */
+  /** The buffer of the received frame, once decoding has shown that raw byte messages may be views into it. */
   let shared: ArrayBufferLike | undefined;
   let offset = 0;
   do {

@@ -39,13 +39,13 @@ export function applyView(member: LocalMember, item: GroupItem & { kind: 'view' 
   }
   endLastView(member, item.view);
   if (isDiscarding(member)) return undefined;
-  // joiners get the state from before this view. Nobody waits for one from an incarnation that is over
+  // joiners get the state from before this view. None is waiting if the view is from a former incarnation
   const isDonor = hasState(member) && isCurrent(member) && item.snapshots.length > 0;
   const copied = isDonor ? giveStates(member, item) : undefined;
   return copied ? copied.then(() => enterNewView(member, item.view)) : enterNewView(member, item.view);
 }
 
-/** Closes what belongs to the view before this one. A poll that ends here may make the member give its state up. */
+/** Finishes the work of the previous view. A comparison of replicas that ends here may discard this member's state. */
 function endLastView(member: LocalMember, next: ViewInfo): void {
   const { comparing, structures, viewInfo } = member.replica;
   if (!viewInfo) noteBack(member, next);
@@ -95,7 +95,9 @@ export function publishView(member: LocalMember): void {
 /** A larger state gets no digest in the trace, because the digest would hold up the view for too long. In bytes. */
 const digestBytesMax = 1024 * 1024;
 
-/** Of a tablet, replicas agree only on the version. */
+/**
+ * The part of the state that is equal at all replicas. Of a tablet (a shard's stored rows), that is only the version.
+ */
 function commonStateOf({ host, group, replica: { state } }: LocalMember): unknown {
   return host.shards.routes.has(group) && isStored(state) ? copyWith(state, ({ version }) => ({ version })) : state;
 }

@@ -7,9 +7,9 @@
  * positions and on the view at each position, and `onView` runs between two deliveries. So all digests for a position
  * describe the same point of the order.
  *
- * Members send their digests in total order. So those that go on agree on which replicas differ (polls.ts), and at
- * least one member with the right state stays while the others fetch it. The digest of a member that does not go on
- * does not count, because that member may have seen another order.
+ * Members send their digests in total order. So the survivors of a view change agree on which replicas differ
+ * (polls.ts), and at least one member with the right state stays while the others fetch it. The digest of a member that
+ * is not in the next view does not count, because that member may have seen another order.
  */
 import type { Delivery, ViewInfo } from '../../../../lib/events.js';
 import { digestChecksMax, digestLengthMax } from '../../../../lib/limits.js';
@@ -90,7 +90,7 @@ function submit(member: LocalMember, view: ViewInfo, position: number, digest: s
   }
 }
 
-/** Lets a digest of the user's state cover the system state too. */
+/** Lets a digest of the user's state cover the system state (timers and sends) too. */
 export function withSystemState({ replica: { systemState } }: LocalMember, digest: string): string {
   return systemState ? digestWith(noRefs, [digest, outlineOf(systemState)]).slice(0, 16) : digest;
 }

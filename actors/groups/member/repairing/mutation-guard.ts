@@ -18,7 +18,8 @@
  * - Nothing is compared while an asynchronous function is running, because the function itself may be making the
  *   changes.
  * - An actor with a `snapshot` function is not protected. It may keep things in its state that are not part of it, so
- *   it must take care itself. Nor is a state with tablets: flushes change it, and readers get only copies of its rows.
+ *   it must take care itself. Nor is a shard with stored rows: checkpoints change it, and readers get only copies of
+ *   its rows.
  */
 import { isGone } from '../../../../lib/member-phase.js';
 import {
@@ -160,7 +161,9 @@ function keep(member: LocalMember, mutationGuard: MutationGuard): void {
   watchLent(member, mutationGuard);
 }
 
-/** A record that lacks credit is incomplete. This makes a full one once the credit is back, as the member may be idle. */
+/**
+ * A record made without credit is incomplete. Makes a full one once the credit is back, as the member may stay idle.
+ */
 function renewLater(member: LocalMember, mutationGuard: MutationGuard): void {
   const renew = () => {
     mutationGuard.renewal = undefined;

@@ -1,7 +1,7 @@
 /**
- * Makes sure that if one member leaves out a multicast, all members leave it out. A member leaves out a multicast that
- * it cannot read. A replicated actor also leaves out a multicast at which its function threw, if its supervisor decided
- * to go on with the next one.
+ * Makes sure that if one member leaves out (skips) a multicast, all members leave it out. A member leaves out a
+ * multicast that it cannot read. A replicated actor also leaves out a multicast at which its function threw, if its
+ * supervisor decided to go on with the next one.
  *
  * Usually all members do the same. Unreadable bytes are unreadable at every member, unless one has another codec or is
  * broken. A function that throws at one replica throws at all, unless it depends on more than state and message. A
@@ -201,7 +201,8 @@ function isYetToCome({ replica }: LocalMember, id: string, view: number): boolea
 export function endVerdictsOf(member: LocalMember, view: ViewInfo): void {
   const { viewInfo, comparing } = member.replica;
   const { since } = comparing;
-  // a joiner whose transfer began anew has missed the polls that wait for it, and they would hold up the sends for ever
+  // a joiner whose state transfer restarted has missed polls that wait for its answer. It abstains from them, since
+  // open polls would block `ctx.send` for ever
   if (!viewInfo && member.settings.kind === 'replicated' && (view.members[view.rank]?.joined ?? view.id) < since)
     omissionsOf(member.replica).toTell.set(allEarlier, { view: since, verdict: 'not there', isFifo: false });
   const { omissions } = comparing;

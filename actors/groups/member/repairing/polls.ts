@@ -1,6 +1,6 @@
 /**
  * A poll: each member of a view says, in total order, what it has or what it did. The poll ends when the last member
- * has answered or left. That is at the same point of the order for all members that go on, so all of them see the same
+ * has answered or left. That is at the same point of the order for all surviving members, so all of them see the same
  * result.
  */
 import type { MemberInfo, ViewInfo } from '../../../../lib/events.js';

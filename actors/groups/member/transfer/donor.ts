@@ -4,10 +4,10 @@
  * A snapshot has the state from before the view in which the joiner joins. The joiner calls its own `onView` for that
  * view after it has the state.
  *
- * Some snapshots cannot change any more: what the user's `snapshot` returned, or a state whose function returns a new
- * one for each message. The donor encodes these while the actor goes on, each chunk when the joiner needs it. If the
- * function may change its state in place, the donor first encodes the whole state, some milliseconds at a time, and the
- * actor waits for that. The event loop goes on, so the node stays in touch, and multicasts still reach all other
+ * Some snapshots are immutable: what the user's `snapshot` returned, or a state whose function returns a new one for
+ * each message. The donor encodes these while the actor goes on, each chunk when the joiner needs it. If the function
+ * may change its state in place, the donor first encodes the whole state, some milliseconds at a time, and the actor
+ * waits for that. The event loop goes on, so the node keeps sending heartbeats, and multicasts still reach all other
  * members.
  *
  * If a state cannot be sent, only the joiner suffers: it learns the reason and leaves. If the donor left instead, each
@@ -205,13 +205,16 @@ function noticeCopy(
   );
 }
 
-/** The encoder's heads belong to the same point of the order as the state: nothing is delivered while that is copied. */
+/** Begins a transfer. Its header and its state are from the same position, since nothing is applied during a copy. */
 function start(member: LocalMember, token: TransferToken, encoder: SnapshotEncoder): void {
   member.transfers.outgoing.set(keyOf(token), { encoder, bytes: 0 });
   continueSnapshot(member, token);
 }
 
-/** Sends a joiner other bytes in place of the state: see catching-up.ts and row-transfer.ts in durable/. */
+/**
+ * Sends a joiner a log suffix or stored rows in place of a snapshot: see catching-up.ts and row-transfer.ts in
+ * durable/.
+ */
 export function startInstead(member: LocalMember, token: TransferToken, encoder: () => SnapshotEncoder): void {
   if (isWanted(member, token)) start(member, token, encoder());
 }

@@ -1,10 +1,11 @@
 /**
- * The head of a state transfer, at the start of the first chunk: its length, and the structures that the group has
- * agreed on (codec/structures.ts). A plain member sends no state, but it sends the head too.
+ * The header (*head*) of a state transfer, at the start of its first chunk: a length, and the table of object shapes
+ * (*structures*) by which the group's codec shortens messages (storage/codec/structures.ts). A plain member sends no
+ * state, but it sends the head too. In a partitionable group the state's version vector (*ancestry*) follows, with a
+ * length of its own.
  *
- * The version and a system state come before that chunk: see composing/system-pages.ts.
- *
- * In a partitionable group, the ancestry of the state follows, with a length of its own.
+ * The state's version and the system state (timers and unconfirmed sends) come in chunks before the one with the head:
+ * see composing/system-pages.ts.
  */
 import type { SnapshotChunk, SnapshotEncoder } from '../../../storage/codec/snapshot.js';
 import { pagesOf } from '../composing/system-pages.js';
@@ -22,7 +23,7 @@ import { concat } from '../../../../lib/wire/bytes.js';
 
 const lengthBytes = 4;
 
-/** Puts the system state and the head before the chunks of an encoder. Both are those of this moment. */
+/** Puts the system state and the head before the chunks of an encoder. Both are captured at this call. */
 export function withHeads(member: LocalMember, encoder: SnapshotEncoder): SnapshotEncoder {
   const { systemState, failed, version } = member.replica;
   const pages = pagesOf(systemState, failed);
@@ -75,7 +76,7 @@ export function takeHead({ replica, merging }: LocalMember, chunk: Uint8Array): 
   return state;
 }
 
-/** Divides a chunk behind the block with which it begins. Throws {@link NotDecodable}. */
+/** Splits a chunk into its leading length-prefixed block and the rest. Throws {@link NotDecodable}. */
 export function firstBlock(chunk: Uint8Array): [block: Uint8Array, rest: Uint8Array] {
   const view = new DataView(chunk.buffer, chunk.byteOffset, chunk.length);
   const end = lengthBytes + (chunk.length < lengthBytes ? Infinity : view.getUint32(0));

@@ -97,7 +97,10 @@ function takeChunk(member: LocalMember, chunk: Uint8Array, last: boolean): Promi
   return last ? restoreValue(member, incoming.values[0]) : undefined;
 }
 
-/** A shard's settings are those of any group, so only the state shows that two processes mean different things. */
+/**
+ * Refuses a shard's state for an ordinary group of the same name, and the reverse. Their settings look alike, so only
+ * the state reveals the clash.
+ */
 function checkKind({ host, group, replica }: LocalMember, state: unknown): void {
   if (replica.isRecovering || !looksLikeShard(group)) return;
   const isShard = ['history', 'actors', 'timers', 'lastTimer'].every((key) => key in Object(state));
@@ -202,7 +205,7 @@ function earlierOf({ life: { former } }: LocalMember): Earlier<unknown, unknown>
 function setState(member: LocalMember, state: unknown): void {
   setAside(member);
   member.life.former = undefined;
-  // reads must not see a state from a log before it has all messages
+  // reads must not see a recovered snapshot before the rest of the log has been replayed
   if (member.replica.isRecovering) member.replica.state = state;
   else installState(member, state);
   watchSnapshot(member);

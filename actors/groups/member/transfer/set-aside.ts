@@ -1,6 +1,7 @@
 /**
  * Keeps a state that is about to be replaced by one with another history, so that the application can still read it in
- * `domain(system).setAside`. That happens when two domains of one name meet, and when a replica loses against the others.
+ * `domain(system).setAside`. That happens when two domains of the same name meet, and when a diverged replica is
+ * outvoted by the others.
  */
 import { summaryOf } from '../../../storage/codec/thrown.js';
 import type { LocalMember } from '../../host/local-member.js';
@@ -21,8 +22,8 @@ export function setAside(member: LocalMember): void {
 }
 
 /**
- * Keeps the state of a replica that gives way to the others, and a copy of its log. Unless an operator has asked, only
- * the first is kept: a function that is not deterministic would fill the disk.
+ * Keeps the state of an outvoted replica, and a copy of its write-ahead log. Unless an operator has asked for the
+ * repair, only the first such state is kept: a function that is not deterministic would fill the disk.
  */
 export function setLosingAside(member: LocalMember, isAsked: boolean): void {
   const { host, group, log, replica, isDurable } = member;

@@ -1,6 +1,6 @@
 /**
- * Finds a state that cannot be sent soon after it arises, and not only when a deploy needs it. The oldest member encodes
- * what has changed, in the background, and throws the bytes away.
+ * Detects early that a state cannot be serialized, and not only when a joiner needs it during a deploy. After changes,
+ * the oldest member encodes the state in the background, and throws the bytes away.
  */
 import { isSettled } from '../../../../lib/member-phase.js';
 import { type SnapshotEncoder, snapshotEncoder, stateEncoder } from '../../../storage/codec/snapshot.js';
@@ -9,14 +9,17 @@ import { messageOfThrown } from '../../../storage/codec/thrown.js';
 import type { LocalMember } from '../../host/local-member.js';
 import { BackgroundCheck } from '../../host/background-check.js';
 
-/** The checks of one member's state. It is an extension of the member. */
+/** The checks of one member's state. Kept in `member.extensions`. */
 class StateCheck {
-  /** True while its `snapshot` has had only plain data. That may be costly, so checks call it only when this changes. */
+  /**
+   * True while the state is plain data, so that `snapshot` is untested. It may be costly: a check calls it only once
+   * the state cannot be encoded directly.
+   */
   isSnapshotUntried = false;
   background: BackgroundCheck | undefined;
 }
 
-/** False for a state that a `snapshot` function has proved able to send. */
+/** False once the user's `snapshot` is trusted to serialize the state. */
 function needsCheck({ behavior, extensions }: LocalMember): boolean {
   return !behavior.snapshot || extensions.find(StateCheck)?.isSnapshotUntried === true;
 }
@@ -33,7 +36,7 @@ export function watchSnapshot(member: LocalMember): void {
   }
 }
 
-/** Called after each batch. Shards check each key by itself. */
+/** Requests a check after a batch. Shards are exempt, since they check the value of each key separately. */
 export function watchState(member: LocalMember): void {
   const { host, settings, replica } = member;
   if (replica.view?.rank !== 0 || !needsCheck(member) || settings.kind === 'plain') return;
@@ -60,7 +63,7 @@ function* checkState(member: LocalMember): Generator<void, void> {
   replica.unsendable = why;
 }
 
-/** Takes a chunk at each step, and returns why the encoder fails, if it does. */
+/** Encodes one chunk for each step of the generator. Returns the encoder's error message, if it fails. */
 function* faultIn(create: () => SnapshotEncoder): Generator<void, string | undefined> {
   try {
     const encoder = create();
@@ -75,7 +78,7 @@ function* faultIn(create: () => SnapshotEncoder): Generator<void, string | undef
   return undefined;
 }
 
-/** `await`, in steps. */
+/** Like `await` for a generator: yields until the promise has settled. */
 function* awaited<T>(value: T | Promise<T>): Generator<void, T> {
   if (!(value instanceof Promise)) return value;
   const results: PromiseSettledResult<T>[] = [];

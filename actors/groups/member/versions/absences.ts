@@ -1,4 +1,7 @@
-/** Which processes may be about to return with the old program. A switch would shut them out, so it waits for them. */
+/**
+ * Tracks the processes that have left a group during a deploy, and may return with the old program. A switch to a new
+ * version would lock them out, so the switch waits for them. *Scripts*, short-lived client processes, do not count.
+ */
 import type { ViewInfo } from '../../../../lib/events.js';
 import type { Config } from '../../../../lib/membership/configuration.js';
 import { votersOf, votingIn } from '../../../../lib/membership/quorum.js';
@@ -9,7 +12,7 @@ import type { LocalMember } from '../../host/local-member.js';
 /** A switch waits so long after a view, and longer for a process that is missing. In milliseconds. */
 const calmMillis = { usual: 500, missing: 30_000 };
 
-/** The announcements, by node. */
+/** The versions that each node has announced, by its id. */
 type Heard = ReadonlyMap<string, Announcement>;
 
 /** A member that has gone, and whose place no joiner has taken. */
@@ -30,7 +33,10 @@ interface Arrival {
   readonly size: number;
 }
 
-/** A member without versions has them too: only it can tell the first new process whether that replaces another. */
+/**
+ * The member's tracker. Members without versions have one too: only an old process can tell the first new one whether
+ * it replaces a process or adds to the group.
+ */
 export function absencesOf(member: LocalMember): Absences {
   return member.extensions.get(Absences);
 }
@@ -47,13 +53,16 @@ export class Absences {
   readonly #arrivals = new Map<string, Arrival>();
   /** The members that vote. */
   #voting: readonly string[] = [];
-  /** The last view, as it came and without scripts. */
+  /** The last view, with and without scripts. */
   #whole: ViewInfo | undefined;
   #view: ViewInfo | undefined;
   #scripts: ReadonlySet<string> = new Set();
   #enteredAt = Infinity;
 
-  /** Takes a view, once. `heard` is as of the view before, and `newest` is this process's newest version. */
+  /**
+   * Takes a view, once. `said` has the announcements as of the view before, and `newest` is this process's newest
+   * version.
+   */
   enter(whole: ViewInfo, config: Config | undefined, now: number, said: Heard = new Map(), newest = 0): void {
     if (whole === this.#whole) return;
     const scripts = new Set([...this.#scripts, ...scriptsIn(config)]);
@@ -77,7 +86,7 @@ export class Absences {
     this.#noteArrivals(view, now);
     const strangers = view.joined.filter(({ name }) => !this.#all.some((each) => each.name === name));
     this.#all = this.#all.filter(({ name, until }) => until > now && !view.members.some((each) => each.name === name));
-    // a default name has the process id, so a process returns under another
+    // a default node name includes the process id, so a restarted process returns under another name
     for (const { id } of strangers) {
       const replaced = this.#all.findLast(({ isVoter }) => isVoter === voting.some((each) => each.id === id));
       this.#all = this.#all.filter((each) => each !== replaced);
@@ -100,7 +109,10 @@ export class Absences {
     return now < (this.#arrivals.get(node)?.at ?? -Infinity) + calmMillis.missing;
   }
 
-  /** What the old processes say. If none knows, their own number is a lower bound, without those that may be scripts. */
+  /**
+   * The group's size before the deploy, as the old processes announce it. If none knows, their own number is a lower
+   * bound, not counting recent joiners, which may be scripts.
+   */
   #sizeBeforeDeploy(heard: Heard, newest: number, now: number): number {
     const outdated = [...heard].filter(([, { runs }]) => !runs.includes(newest));
     const said = outdated.flatMap(([, { size }]) => (isCount(size) ? size : []));
@@ -112,7 +124,7 @@ export class Absences {
     return this.#arrivals.get(node)?.size;
   }
 
-  /** From when on a switch need not wait. */
+  /** The time from which a switch need not wait for absent processes. */
   dueAt(config: Config | undefined): number {
     const isShort = config !== undefined && votingIn(config).length < votersOf(config);
     const size = this.#view?.members.length ?? 0;

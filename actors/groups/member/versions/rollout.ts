@@ -1,7 +1,7 @@
 /**
- * Decides when a group switches to a newer version (rule U2). The members announce which versions they can run, and
- * the oldest multicasts the switch once all can follow. For sharded actors the hosts announce in the placement, so that
- * no shard switches while some host could not take it.
+ * Rolling upgrades: decides when a group switches to a newer version (rule U2). The members announce which versions
+ * they can run, and the oldest multicasts the switch once all can follow. For sharded actors the hosts announce in the
+ * *placement*, the group that assigns the shards, so that no shard switches while some host could not take it.
  *
  * Announcements are no part of the replicated state: each member repeats its own for a joiner.
  */
@@ -19,31 +19,40 @@ import type { Versions } from '../../types/versions.js';
 import { absencesOf, scriptsIn } from './absences.js';
 import { rehearse, runnable } from './switching.js';
 
-/** A member polls this often, to see whether it has something to do. In milliseconds, as the next. */
+/** The interval at which a member checks whether the rollout can advance, in milliseconds. */
 const pollMillis = 250;
-/** A joiner lacks every version until it has announced itself, so a standstill counts only after so long. */
+/**
+ * A *standstill*, in which a process cannot serve until a blocked switch, is reported only after so many milliseconds.
+ * Every joiner blocks the switch briefly, until it has announced its versions.
+ */
 const standstillMillis = 2000;
 
-/** That of a program without versions, which announces nothing. */
+/** The implied announcement of a program without versions, which sends none. */
 const silence: Announcement = { runs: [0], uses: [], logs: [] };
 
 /** What a rollout is about. */
 export interface Subject extends Pick<Announcement, 'runs' | 'waitsForWord'> {
-  /** This process's members whose versions it decides. */
+  /** The members at this process whose version the rollout decides. */
   members(): readonly LocalMember[];
-  /** True for a process that may get such a member. Any other only calls. Unless it is a script, it holds up a switch until that has begun. */
+  /**
+   * True for a process that may host such a member. Any other process is only a caller. A caller that is not a script
+   * still blocks a switch, until the first replica has switched.
+   */
   counts(node: string): boolean;
   /** True while some state has no replica that could tell its version. */
   isIncomplete?(): boolean;
   /** Called if an older process uses a version that this one lacks. */
   lacks?(version: number): void;
-  /** True if its members keep the states of earlier versions without their code. They serve nothing until the switch. */
+  /**
+   * True if the members store states of earlier versions without having their code. They serve nothing until the
+   * switch.
+   */
   readonly holdsEarlier?: boolean;
   /** Called when {@link Rollout.standstillAt} may have changed. */
   onStandstill?(): void;
 }
 
-/** The rollout of a member. One without a version gets it when it hears of others. */
+/** The rollout of a member. A member without a version gets one at the first announcement of another. */
 export function rolloutOf(member: LocalMember, waitsForWord = false): Rollout {
   const subject = { runs: runnable(member), waitsForWord, members: () => [member], counts: () => true };
   return member.extensions.get(Rollout, () => new Rollout(member, subject));
@@ -57,13 +66,16 @@ export function followView(member: LocalMember): void {
     absencesOf(member).enter(replica.viewInfo, host.domain.value, host.runtime.now());
 }
 
-/** One process's part in the changes of versions. It is an extension of the member in whose group the processes announce. */
+/**
+ * One process's part in the changes of versions. Kept in the `extensions` of the member in whose group the processes
+ * announce.
+ */
 export class Rollout {
   readonly #heard = new Map<string, Announcement & Pick<MemberInfo, 'joined'>>();
-  /** The switch that each replica has sent last, and the time of its rehearsal. */
+  /** The switch that each replica has sent last, and the time of its rehearsal (a dry run of `upgrade`). */
   readonly #sent = new WeakMap<ViewInfo, string>();
   #view: ViewInfo | undefined;
-  /** Since when something holds up a switch without which this process cannot serve, and the words for that. */
+  /** Since when a switch is blocked without which this process cannot serve, and the message that says so. */
   #blockedAt: number | undefined;
   #standstill: string | undefined;
   #said = '';
@@ -86,7 +98,7 @@ export class Rollout {
     this.poll();
   }
 
-  /** True if this process has no place beside one that uses this version. */
+  /** True if this process cannot run alongside another that uses this version. */
   #cannotShare(version: number, other: Announcement): boolean {
     const { runs, holdsEarlier } = this.subject;
     if (runs.includes(version)) return false;
@@ -131,7 +143,7 @@ export class Rollout {
     const obstacle = this.#obstacleTo(target);
     const isAllowed = obstacle === undefined;
     if (this.subject.holdsEarlier) this.#noteStandstill(obstacle);
-    // a trial says little about the state at a much later switch
+    // a dry run says little about the state at a much later switch, so it is repeated then
     if (!isAllowed) for (const { replica } of settled) replica.rehearsal = undefined;
     const isRehearsed = isAllowed && !settled.map((each) => rehearse(each, target)).includes(false);
     const own = { ...this.#own(), rehearsed: isRehearsed ? target : 0 };
@@ -167,7 +179,7 @@ export class Rollout {
     const { runs, waitsForWord = false } = this.subject;
     const settled = this.subject.members().filter(isSettled);
     const durable = this.subject.members().filter(({ isDurable }) => isDurable);
-    // until its first log is whole, a restart would read an older one
+    // until the member's first log is complete, a restart would replay an older one
     const logOf = ({ host, group }: LocalMember) => host.disk?.wals.get(group)?.current?.version ?? runs.slice(0, 1);
     const newer = this.#all(true).find((each) => Math.max(...each.runs) > Math.max(...runs));
     const size = newer && absencesOf(this.member).sizeBefore(newer.id);
@@ -219,7 +231,7 @@ export class Rollout {
     return all.length > 0 && all.every(({ id }) => this.#heard.has(id));
   }
 
-  /** Why no word of an operator can bring this version about. */
+  /** Why not even an operator's command can switch to this version; undefined if it can. */
   refusalOf(version: number): string | undefined {
     return this.#lackOf(version) ?? this.#all().find(({ failure }) => typeof failure === 'string')?.failure;
   }
@@ -239,7 +251,7 @@ export class Rollout {
     if ([...this.#heard.values()].some(({ told, uses }) => told === version || uses.includes(version)))
       return undefined;
     if (all.some(({ waitsForWord }) => waitsForWord)) return `${what} nact-groups versions switch ${this.member.group}`;
-    // no call is served meanwhile
+    // a process cannot serve until the switch, so the switch does not wait for absent ones
     if (all.some((each) => heldOnly(each) !== undefined)) return undefined;
     const { runtime, domain } = this.member.host;
     return runtime.now() < absencesOf(this.member).dueAt(domain.value)

@@ -49,7 +49,9 @@ export function isSwitch(item: Delivery): boolean {
   return isInternal(item) && kindOf(item.payload) === kindSwitch && item.request === null;
 }
 
-/** Applies a switch. Rejects as `upgrade` throws, or with {@link GroupRefused}, and has then changed nothing. */
+/**
+ * Applies a switch. Rejects with the error of `upgrade`, or with {@link GroupRefused}, and has then changed nothing.
+ */
 export async function applySwitch(member: LocalMember, { payload, view }: Delivery): Promise<void> {
   const { replica, versions } = member;
   const version = switchIn(payload, view.id);
@@ -60,8 +62,8 @@ export async function applySwitch(member: LocalMember, { payload, view }: Delive
 }
 
 /**
- * True once the member has upgraded its state on trial, and dropped the result. So an upgrade that throws stops the
- * switch before any shard or replica has taken it.
+ * Schedules a dry run of `upgrade`, and returns true once one has succeeded. So an upgrade that throws stops the switch
+ * before any shard or replica has taken it.
  */
 export function rehearse(member: LocalMember, version: number): boolean {
   const { replica, versions, host, mailbox } = member;
@@ -84,7 +86,7 @@ export function rehearse(member: LocalMember, version: number): boolean {
 
 /** Notes that `upgrade` has thrown, and logs a new reason. */
 export function noteFailedUpgrade({ replica, group, host, log }: LocalMember, error: unknown): void {
-  // the round trip mends half a surrogate pair, which no announcement can hold
+  // the round trip through UTF-8 replaces a lone surrogate, which an announcement could not encode
   const why = Buffer.from(summaryOf(error).slice(0, 300)).toString();
   const failure = `'${group}' stays at version ${replica.version}, as its upgrade threw: ${why}`;
   if (failure !== replica.rehearsal?.failure) log.error(failure);
