@@ -23,9 +23,9 @@ class WrappedAncestors extends WeakSet<NactParent> {}
  * Makes the member leave its group when an actor above it stops. nact never stops descendants: its `stop` looks for
  * children in a way that finds none. Without this a dead member would stay in its group and acknowledge for ever.
  */
-export function wrapAncestors({ host, life: { ancestors } }: LocalMember): void {
+export function wrapAncestors({ host, life }: LocalMember): void {
   const wrapped = host.extensions.get(WrappedAncestors);
-  for (const ancestor of ancestors) {
+  for (const ancestor of life.ancestors) {
     if (wrapped.has(ancestor)) continue;
     wrapped.add(ancestor);
     const stop = ancestor.stop.bind(ancestor);

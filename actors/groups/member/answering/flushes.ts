@@ -40,7 +40,7 @@ export function settleFlush(member: LocalMember, token: number): void {
 
 /** Rejects the flush, and all others under way, if it covers a loss. True if it does. */
 function reportLoss(member: LocalMember, token: number, done: Deferred): boolean {
-  const { account } = member.flushes;
+  const { account, pending } = member.flushes;
   const losses = [account?.loss, account?.drop].filter((each) => each && each.after < token);
   const [loss] = losses;
   if (!account || !loss) return false;
@@ -51,9 +51,9 @@ function reportLoss(member: LocalMember, token: number, done: Deferred): boolean
     if (losses.includes(account.drop)) account.drop = undefined;
   });
   done.reject(error);
-  for (const [other, flush] of member.flushes.pending) {
+  for (const [other, flush] of pending) {
     if (other <= loss.after) continue;
-    member.flushes.pending.delete(other);
+    pending.delete(other);
     flush.reject(error);
   }
   return true;
@@ -115,21 +115,23 @@ export function noteBack(member: LocalMember, view: ViewInfo): void {
  * incarnation.
  */
 export function endFlushes(member: LocalMember, why: Error): void {
-  for (const flush of member.flushes.pending.values()) flush.reject(why);
-  if (member.flushes.pending.size > 0) noteRejected(member);
-  member.flushes.pending.clear();
+  const { pending } = member.flushes;
+  for (const flush of pending.values()) flush.reject(why);
+  if (pending.size > 0) noteRejected(member);
+  pending.clear();
 }
 
 /** Rejects the flushes that the core knows of. Those still queued at the member go on in its next membership. */
 export function endToldFlushes(member: LocalMember, why: Error): void {
-  if (member.flushes.pending.size === 0) return;
+  const { pending } = member.flushes;
+  if (pending.size === 0) return;
   const held = new Set(member.sending.held.flatMap((event) => (event.kind === 'flush' ? [event.token] : [])));
-  for (const [token, flush] of member.flushes.pending) {
+  for (const [token, flush] of pending) {
     if (held.has(token)) continue;
-    member.flushes.pending.delete(token);
+    pending.delete(token);
     flush.reject(why);
   }
-  if (member.flushes.pending.size === 0) noteRejected(member);
+  if (pending.size === 0) noteRejected(member);
 }
 
 /**

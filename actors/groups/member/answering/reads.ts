@@ -31,12 +31,13 @@ function place({ host, group, mailbox }: LocalMember, waiter: Waiter, index: Rea
   if (waiter.index !== index) waiter.enqueued = mailbox.enqueued;
 }
 
-function isAtIndex({ replica: { viewInfo, position } }: LocalMember, { index }: Waiter): boolean {
-  return index === null || (viewInfo !== undefined && hasReached(index, viewInfo, position));
+function isAtIndex({ replica }: LocalMember, { index }: Waiter): boolean {
+  return index === null || (replica.viewInfo !== undefined && hasReached(index, replica.viewInfo, replica.position));
 }
 
 /** Notes the state with which the member answers a read under a lease. */
-export function traceLeasedRead({ host, group, replica: { viewInfo, position } }: LocalMember, since: number): void {
+export function traceLeasedRead({ host, group, replica }: LocalMember, since: number): void {
+  const { viewInfo, position } = replica;
   host.incarnation.trace?.record({ e: 'leased', g: group, v: String(viewInfo?.id), pos: position, since });
 }
 

@@ -54,12 +54,10 @@ export function noteKey(comparing: Comparing, position: number, key: string): vo
 }
 
 /** What the members compare: the actors of a shard, the user's digest, or the state. Throws as `digest` does. */
-export function comparedIn({ behavior, replica: { state }, host, group }: LocalMember): unknown {
-  return host.shards.routes.has(group)
-    ? (state as { actors: unknown }).actors
-    : behavior.digest
-      ? behavior.digest(state)
-      : state;
+export function comparedIn({ behavior, replica, host, group }: LocalMember): unknown {
+  const { state } = replica;
+  if (host.shards.routes.has(group)) return (state as { actors: unknown }).actors;
+  return behavior.digest ? behavior.digest(state) : state;
 }
 
 /** As {@link comparedIn}, for an operator's repair. Only a repair covers all shards of a group that has several. */
@@ -83,8 +81,8 @@ export function isOpaque({ behavior, host, group }: LocalMember): boolean {
 }
 
 /** Keys at which the state has probably changed after this position, the latest first. */
-export function hintsOf({ replica: { comparing } }: LocalMember, after: number): Iterable<unknown> {
-  const { keys, message } = comparing;
+export function hintsOf({ replica }: LocalMember, after: number): Iterable<unknown> {
+  const { keys, message } = replica.comparing;
   if (!keys) return hintsIn(message);
   const hints = new Set<unknown>();
   for (let i = keys.length - 2; i >= 0 && (keys[i] as number) > after && hints.size < 256; i -= 2)

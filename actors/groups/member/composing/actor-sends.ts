@@ -45,13 +45,7 @@ export function tellingOf(
 }
 
 /** Called when all members have everything up to this position on disk. */
-export function tellUpTo(
-  {
-    replica: {
-      output: { tellings },
-    },
-  }: LocalMember,
-  position: number,
-): void {
+export function tellUpTo({ replica }: LocalMember, position: number): void {
+  const { tellings } = replica.output;
   for (const [, tell] of tellings?.splice(0, tellings.findLastIndex(([cause]) => cause <= position) + 1) ?? []) tell();
 }

@@ -60,8 +60,7 @@ function ask(member: LocalMember, group: string, body: readonly number[], take: 
  */
 export function untilConfirmed(member: LocalMember, stepped: () => void): Promise<void> | undefined {
   const { replica, host, settings, merging } = member;
-  const { order } = member.settings;
-  if (settings.kind === 'plain' || order !== 'total' || merging) return undefined;
+  if (settings.kind === 'plain' || settings.order !== 'total' || merging) return undefined;
   const stages = remaining(member);
   let last: number | undefined;
   const isDone = (): boolean => {
@@ -131,7 +130,8 @@ function unapplied(member: LocalMember, ends: ReturnType<typeof endsOf>): number
 }
 
 /** Called when a member ends. Logs what is lost with the last replica of a group in memory. */
-export function warnOfLost({ replica: { systemState, failed, view }, isDurable, group, log }: LocalMember): void {
+export function warnOfLost({ replica, isDurable, group, log }: LocalMember): void {
+  const { systemState, failed, view } = replica;
   if (isDurable || view?.members.length !== 1) return;
   if (failed?.messages.size)
     log.error(

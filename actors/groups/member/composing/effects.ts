@@ -80,11 +80,12 @@ export function systemStateOf({ replica }: LocalMember): SystemState {
 
 /** Applies a view to the system state, if there is one. Called before `onView`. */
 export function enterView(member: LocalMember, info: ViewInfo): void {
-  if (!member.replica.systemState) return;
-  followView(member.replica.systemState, info);
-  member.replica.composing.inherited = new Map(member.replica.systemState.numbers);
+  const { systemState, composing } = member.replica;
+  if (!systemState) return;
+  followView(systemState, info);
+  composing.inherited = new Map(systemState.numbers);
   // the relay of the new view reports any backpressure again
-  member.replica.composing.heldBy = undefined;
+  composing.heldBy = undefined;
   traceEntered(member, info);
 }
 

@@ -48,8 +48,8 @@ export function keepIfStopped(member: LocalMember, item: Delivery): boolean {
  * may have changed the decoded message.
  */
 function payloadOf(member: LocalMember, item: Delivery): Uint8Array {
-  const { structures } = member.replica;
-  const { fired } = member.replica.composing;
+  const { structures, composing } = member.replica;
+  const { fired } = composing;
   const { payload } = item;
   if (kindOf(payload) === kindSent) return payload;
   if (kindOf(payload) === kindFire && fired)

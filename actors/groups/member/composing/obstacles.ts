@@ -30,17 +30,9 @@ export function isAbsent(host: KnownGroups, address: string): boolean {
 }
 
 /** The ancestors whose earlier sends to a target may be unconfirmed (rule M14). */
-function ancestorsBefore(
-  {
-    replica: {
-      systemState,
-      composing: { relay },
-    },
-  }: Source,
-  target: string,
-): string[] {
-  const precedents = systemState?.precedents.get(target) ?? [];
-  return precedents.filter((each) => !relay?.cleared.has(each)).map(([, source]) => source);
+function ancestorsBefore({ replica }: Source, target: string): string[] {
+  const precedents = replica.systemState?.precedents.get(target) ?? [];
+  return precedents.filter((each) => !replica.composing.relay?.cleared.has(each)).map(([, source]) => source);
 }
 
 /** Why sends cannot go to a target until somebody starts a process or gives a group up; undefined if they can. */

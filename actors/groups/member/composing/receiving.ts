@@ -170,8 +170,7 @@ function counterFor(systemState: SystemState, header: BatchHeader, part: number)
  */
 export function answerBatch(member: LocalMember, item: Delivery): void {
   const { host, group } = member;
-  const { systemState, me } = member.replica;
-  const { heldBy } = member.replica.composing;
+  const { systemState, me, composing } = member.replica;
   const { request } = item;
   if (!request || me?.id !== host.incarnation.id) return;
   const [cursor, ...more] = chainOf(
@@ -182,7 +181,12 @@ export function answerBatch(member: LocalMember, item: Delivery): void {
   const last = cursor?.counter.last;
   const spans =
     typeof cursor?.origin === 'string' ? spansFrom(cursor.counter.spans, cursor.closing + cursor.offset) : [];
-  const report = [last, isCongested(member) ? group : heldBy, spans, ...more.map(({ counter }) => counter.last)];
+  const report = [
+    last,
+    isCongested(member) ? group : composing.heldBy,
+    spans,
+    ...more.map(({ counter }) => counter.last),
+  ];
   tell(host, {
     kind: 'reply',
     group,

@@ -196,9 +196,9 @@ export function markerApplied(member: LocalMember, { from, message, position, pa
   const said = decode(bodyOf(payload), noRefs);
   const [, , counts, heldBy] = Array.isArray(said) ? (said as unknown[]) : [];
   compareAtMarker(member, position, counts);
-  member.replica.composing.heldBy = typeof heldBy === 'string' ? heldBy : undefined;
-  const { systemState, me } = member.replica;
-  const { relay: state } = member.replica.composing;
+  const { systemState, me, composing } = member.replica;
+  composing.heldBy = typeof heldBy === 'string' ? heldBy : undefined;
+  const state = composing.relay;
   if (!state || !systemState || from.id !== me?.id || message !== state.marker) return;
   state.marker = 0;
   for (const log of state.links.keys()) if (log.count === 0) state.links.delete(log);
@@ -209,14 +209,8 @@ export function markerApplied(member: LocalMember, { from, message, position, pa
 }
 
 /** Called when the group cannot lose anything up to this position any more. */
-export function noteSynced(
-  {
-    replica: {
-      composing: { relay: state },
-    },
-  }: LocalMember,
-  position: number,
-): void {
+export function noteSynced({ replica }: LocalMember, position: number): void {
+  const state = replica.composing.relay;
   if (state) state.synced = position;
 }
 
@@ -231,7 +225,8 @@ function release({ unsynced, synced }: Relay): void {
  * sends for it, and so have other numbers for all later sends. The position then stays until they confirm that they
  * skipped it too.
  */
-function agreedPosition({ replica: { comparing, position } }: LocalMember, state: Relay): number {
+function agreedPosition({ replica }: LocalMember, state: Relay): number {
+  const { comparing, position } = replica;
   if (comparing.isDeciding) return state.agreed;
   const leftOut = comparing.omissions?.leftOut;
   if (!leftOut?.size) [state.agreed, state.doubted] = [position, undefined];

@@ -124,14 +124,13 @@ export function tracePage({ host, replica }: LocalMember, chunk: Uint8Array): vo
 
 /** Notes that the member's system state, if it has one, is the result of those pages. */
 export function traceLoaded(member: LocalMember): void {
-  const { systemState } = member.replica;
-  const { pagesHash: hash } = member.replica.arrival;
-  if (!systemState || !hash) return;
+  const { systemState, arrival } = member.replica;
+  if (!systemState || !arrival.pagesHash) return;
   member.host.incarnation.trace?.record({
     e: 'loaded',
     g: member.group,
     c: copyOf(member, systemState).name,
-    h: textOf(hash),
+    h: textOf(arrival.pagesHash),
   });
 }
 

@@ -43,7 +43,7 @@ export function logAndPut(member: LocalMember, item: GroupItem): void {
   }
 }
 
-function openWal(member: LocalMember, { folder, wals: wals }: Disk): WriteAheadLog {
+function openWal(member: LocalMember, { folder, wals }: Disk): WriteAheadLog {
   const { host, group, mailbox } = member;
   const { incarnation } = host;
   const listener: WalListener = {

@@ -38,7 +38,8 @@ export function hasRowsToLend({ host, group, replica }: LocalMember): boolean {
  * Names the member's state in its present view, or at the start of the next, and the states that it descends from.
  * Members that survive a view change have delivered the same messages, so it descends from the state of each.
  */
-export function descentOf({ host, replica: { viewInfo } }: LocalMember, view: ViewInfo): Descent {
+export function descentOf({ host, replica }: LocalMember, view: ViewInfo): Descent {
+  const { viewInfo } = replica;
   const sourceOf = ({ domain, id }: ViewInfo, node: string): string => `${domain} ${id} ${node}`;
   const source = sourceOf(view, host.incarnation.id);
   if (!viewInfo || view === viewInfo) return { source, pasts: [source] };

@@ -46,7 +46,7 @@ function isStillWanted({ wal, resolve }: Scan): boolean {
   return isWanted;
 }
 
-async function scanTogether({ folder, wals: wals }: Disk, batch: readonly Scan[]): Promise<void> {
+async function scanTogether({ folder, wals }: Disk, batch: readonly Scan[]): Promise<void> {
   if (batch.length === 0) return;
   const groups = batch.map(({ wal }) => wal.group);
   const along = [...wals.values()]

@@ -33,9 +33,8 @@ export function advance(member: LocalMember, event: MemberEvent): void {
 
 /** Joins the group. No other member of this node may be in it. */
 export function join(member: LocalMember): void {
-  const { settings, merging } = member;
-  const { pending: flushes } = member.flushes;
-  const hasToMerge = merging !== undefined && (merging.carried.length > 0 || flushes.size > 0);
+  const { settings, merging, flushes } = member;
+  const hasToMerge = merging !== undefined && (merging.carried.length > 0 || flushes.pending.size > 0);
   advance(member, { kind: 'join', ownsState: settings.kind === 'plain', hasToMerge });
 }
 
@@ -127,13 +126,12 @@ function perform(member: LocalMember, effect: MemberEffect): void {
 }
 
 function joinGroup(member: LocalMember): void {
-  const { host, group, settings, outbox } = member;
+  const { host, group, settings, outbox, sending } = member;
   const { waitsForHolders } = member.life;
-  const { held } = member.sending;
-  const after = outbox.last - held.filter(({ kind }) => kind === 'multicast').length;
+  const after = outbox.last - sending.held.filter(({ kind }) => kind === 'multicast').length;
   closeUnsent(outbox);
   tell(host, { kind: 'join-group', group, settings, after, waitsForHolders, isShard: host.shards.routes.has(group) });
-  if (isSending(member)) for (const event of member.sending.takeHeld()) tell(host, event);
+  if (isSending(member)) for (const event of sending.takeHeld()) tell(host, event);
 }
 
 /** Aborts whatever depends on a membership that has ended: a running `restore`, delayed results, and flushes. */
@@ -159,8 +157,8 @@ function renewMembership(member: LocalMember): void {
  * differ again, would give the others two views for each attempt, many times a second.
  */
 function backOff(member: LocalMember): void {
-  const { runtime } = member.host;
   const { life } = member;
+  const { runtime } = member.host;
   const pause = life.nextRejoinPause(runtime.now());
   runtime.cancel(life.rejoinTimer);
   if (pause > 0) life.rejoinTimer = runtime.after(pause, () => joinPrepared(member));

@@ -42,8 +42,8 @@ function isMulticast(event: NodeEvent): event is CarriedMulticast {
 }
 
 /** The number just before the first multicast that the member holds back until it is in its group. */
-function lastBeforeHeld({ outbox, sending: { held } }: LocalMember): number {
-  return (held.find(isMulticast)?.message ?? outbox.last + 1) - 1;
+function lastBeforeHeld({ outbox, sending }: LocalMember): number {
+  return (sending.held.find(isMulticast)?.message ?? outbox.last + 1) - 1;
 }
 
 /**
@@ -121,9 +121,7 @@ export function giveUp(member: LocalMember, why: string): void {
  */
 export function sendDispatched(member: LocalMember): void {
   const { actor, log, group, outbox } = member;
-  const { former } = member.life;
-  const { waiting: waiters } = member.reads;
-  const messages = former?.dispatched ?? [];
+  const messages = member.life.former?.dispatched ?? [];
   if (messages.length === 0) return;
   log.info(`'${group}' is founded without a call of 'restore': ${messages.length} earlier messages are sent now`);
   for (const message of messages) {
@@ -135,7 +133,7 @@ export function sendDispatched(member: LocalMember): void {
     }
   }
   // these reads came after the messages, so they wait for them
-  for (const waiter of waiters) if (waiter.outbox === outbox) waiter.mark = markSent(outbox);
+  for (const waiter of member.reads.waiting) if (waiter.outbox === outbox) waiter.mark = markSent(outbox);
 }
 
 /**
@@ -186,7 +184,6 @@ function behindPlaceholder(
 /** Gives the events new numbers in the member's current outbox. */
 function moveAll(member: LocalMember, former: Outbox, events: readonly NodeEvent[]): NodeEvent[] {
   const { outbox } = member;
-  const { waiting: waiters } = member.reads;
   const ofUser = new Set(former.waiting.between(1, former.last).map(({ number }) => number));
   const kept = new Map([...former.kept].map(({ number, message }) => [number, message]));
   const moved: Moved[] = [];
@@ -203,7 +200,7 @@ function moveAll(member: LocalMember, former: Outbox, events: readonly NodeEvent
     moved.push({ old, message, kind });
     return { ...event, message };
   });
-  for (const waiter of waiters) if (waiter.outbox === former) moveRead(waiter, outbox, moved, placed);
+  for (const waiter of member.reads.waiting) if (waiter.outbox === former) moveRead(waiter, outbox, moved, placed);
   return told;
 }
 

@@ -39,10 +39,9 @@ export async function carryState(member: LocalMember, merging: Merging): Promise
   }
 }
 
-async function chunksOf(
-  { behavior: { snapshot }, replica: { state }, host }: LocalMember,
-  room: number,
-): Promise<Uint8Array[]> {
+async function chunksOf({ behavior, replica, host }: LocalMember, room: number): Promise<Uint8Array[]> {
+  const { snapshot } = behavior;
+  const { state } = replica;
   const encoder = snapshot ? snapshotEncoder(snapshot(state), host.refs) : stateEncoder(state, host.refs);
   const chunks: Uint8Array[] = [];
   for (let bytes = 0; ; await nextRound(host.runtime.scheduler)) {

@@ -53,11 +53,10 @@ function pause(member: LocalMember): void {
 }
 
 function pauseForCheckpoint(member: LocalMember): void {
-  const { runtime } = member.host;
-  const { checkpointPauses } = member.host.shards;
+  const { runtime, shards } = member.host;
   const since = runtime.now();
   runtime.after(1, () => {
-    checkpointPauses.note(ownerOfGroup(member.group), since);
+    shards.checkpointPauses.note(ownerOfGroup(member.group), since);
     finishBatch(member);
   });
 }

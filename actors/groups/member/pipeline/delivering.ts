@@ -92,10 +92,11 @@ function publishDelivery({ stream }: LocalMember, item: Delivery, message: unkno
  * bytes for flow control. For a multicast of this node, the receipt's `delivered` resolves.
  */
 export function markApplied(member: LocalMember, item: Delivery): void {
-  member.replica.consumed += item.end - item.start;
-  if (item.time > member.replica.time) member.replica.time = item.time;
+  const { replica } = member;
+  replica.consumed += item.end - item.start;
+  if (item.time > replica.time) replica.time = item.time;
   if (item.position > 0) {
-    member.replica.position = item.position;
+    replica.position = item.position;
     if (member.merging && !isInternal(item)) noteMulticast(member, item);
     if (member.props.digests && (!isInternal(item) || isIndirect(item)))
       noteApplied(member, member.props.digests, item);

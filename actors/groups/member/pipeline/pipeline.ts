@@ -173,8 +173,8 @@ export function finishBatch(member: LocalMember): void {
 }
 
 /** True if nact's `shutdownAfter` may begin to count. */
-function isIdle({ mailbox, replica: { systemState, failed }, sending: { gate } }: LocalMember): boolean {
-  return mailbox.isEmpty && !gate && !hasPending(systemState) && !failed?.messages.size;
+function isIdle({ mailbox, replica, sending }: LocalMember): boolean {
+  return mailbox.isEmpty && !sending.gate && !hasPending(replica.systemState) && !replica.failed?.messages.size;
 }
 
 /**
@@ -185,8 +185,8 @@ function reportConsumed(member: LocalMember): void {
   if (member.replica.consumed === 0) return;
   const bytes = member.replica.consumed;
   member.replica.consumed = 0;
-  const isOfNow = !isGone(member) && isCurrent(member);
+  const isInIncarnation = !isGone(member) && isCurrent(member);
   const { core } = member.host.incarnation;
-  if (!isOfNow || (core && consumeQuietly(core, member.group, bytes))) return;
+  if (!isInIncarnation || (core && consumeQuietly(core, member.group, bytes))) return;
   tell(member.host, { kind: 'consumed', group: member.group, bytes });
 }

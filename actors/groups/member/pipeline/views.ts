@@ -59,15 +59,15 @@ function endLastView(member: LocalMember, next: ViewInfo): void {
 
 /** Makes the view the current one and calls `onView`. Returns a promise if `onView` does. */
 function enterNewView(member: LocalMember, info: ViewInfo): Promise<void> | undefined {
-  const { host } = member;
-  const before = new Map(member.replica.view?.members.map((one) => [one.id, one]));
+  const { host, replica } = member;
+  const before = new Map(replica.view?.members.map((one) => [one.id, one]));
   const make = memberMaker(host, member.group);
-  const view = viewOf(info, (one) => before.get(one.id) ?? make(one), member.replica.ancestry?.missing);
-  member.replica.view = view;
-  member.replica.viewInfo = info;
-  member.replica.me = view.members[view.rank];
-  member.replica.position = info.position;
-  member.replica.time = Math.max(member.replica.time, info.time);
+  const view = viewOf(info, (one) => before.get(one.id) ?? make(one), replica.ancestry?.missing);
+  replica.view = view;
+  replica.viewInfo = info;
+  replica.me = view.members[view.rank];
+  replica.position = info.position;
+  replica.time = Math.max(replica.time, info.time);
   enterView(member, info);
   beginRounds(member, info);
   const { onView } = member.behavior;

@@ -66,19 +66,19 @@ const reserve = 50_000;
 
 /** Runs a read on the state. The read must not change the state. */
 export function lend<Result>(member: LocalMember, look: (state: unknown) => Result): Result {
-  const mutationGuard = mutationGuardOf(member);
-  if (!mutationGuard) return look(member.replica.state);
-  const isWatched = hasCredit(member, mutationGuard, reserve);
-  if (isWatched) check(member, mutationGuard, false);
-  if (mutationGuard.kept?.state !== member.replica.state) keep(member, mutationGuard);
+  const guard = mutationGuardOf(member);
+  if (!guard) return look(member.replica.state);
+  const isWatched = hasCredit(member, guard, reserve);
+  if (isWatched) check(member, guard, false);
+  if (guard.kept?.state !== member.replica.state) keep(member, guard);
   const { state } = member.replica;
   try {
     const result = look(state);
-    noteLent(mutationGuard, state, result);
+    noteLent(guard, state, result);
     return result;
   } finally {
-    if (isWatched) check(member, mutationGuard, true);
-    watchLent(member, mutationGuard);
+    if (isWatched) check(member, guard, true);
+    watchLent(member, guard);
   }
 }
 
@@ -87,12 +87,12 @@ export function lend<Result>(member: LocalMember, look: (state: unknown) => Resu
  * message.
  */
 export function lendToDirect(member: LocalMember, run: (state: unknown) => unknown): unknown {
-  const mutationGuard = mutationGuardOf(member);
-  if (!mutationGuard) return run(member.replica.state);
-  keep(member, mutationGuard);
+  const guard = mutationGuardOf(member);
+  if (!guard) return run(member.replica.state);
+  keep(member, guard);
   const end = () => {
-    check(member, mutationGuard, true);
-    mutationGuard.kept = undefined;
+    check(member, guard, true);
+    guard.kept = undefined;
   };
   let result: unknown;
   try {
@@ -113,64 +113,64 @@ function mutationGuardOf(member: LocalMember): MutationGuard | undefined {
 
 /** Called before the function gets the state: undoes what readers have changed since the function last had it. */
 export function takeBack(member: LocalMember): void {
-  const { guard: mutationGuard } = member.reads;
-  if (!mutationGuard) return;
-  check(member, mutationGuard, false);
+  const { guard } = member.reads;
+  if (!guard) return;
+  check(member, guard, false);
   // the function may change the state
-  mutationGuard.kept = undefined;
+  guard.kept = undefined;
 }
 
 /** Called when the function has finished for now. Records the state again if a reader may still have a part of it. */
 export function handOver(member: LocalMember): void {
-  const { guard: mutationGuard } = member.reads;
-  if (!mutationGuard || mutationGuard.kept || mutationGuard.lent.length === 0) return;
-  mutationGuard.lent = mutationGuard.lent.filter((each) => each.deref() !== undefined);
-  if (mutationGuard.lent.length > 0) keep(member, mutationGuard);
+  const { guard } = member.reads;
+  if (!guard || guard.kept || guard.lent.length === 0) return;
+  guard.lent = guard.lent.filter((each) => each.deref() !== undefined);
+  if (guard.lent.length > 0) keep(member, guard);
 }
 
 /** True if there is credit left. `overdraft`: how far below zero is still enough. */
-function hasCredit({ host }: LocalMember, mutationGuard: MutationGuard, overdraft = 0): boolean {
+function hasCredit({ host }: LocalMember, guard: MutationGuard, overdraft = 0): boolean {
   const now = host.runtime.now();
-  mutationGuard.credit = Math.min(creditMax, mutationGuard.credit + entriesPerMilli * (now - mutationGuard.at));
-  mutationGuard.at = now;
-  return mutationGuard.credit > -overdraft;
+  guard.credit = Math.min(creditMax, guard.credit + entriesPerMilli * (now - guard.at));
+  guard.at = now;
+  return guard.credit > -overdraft;
 }
 
 /**
  * Remembers what a read has given out. A read that returns nothing, or a promise, may keep the state itself, so that is
  * remembered instead.
  */
-function noteLent(mutationGuard: MutationGuard, state: unknown, result: unknown): void {
+function noteLent(guard: MutationGuard, state: unknown, result: unknown): void {
   const lent = result === undefined || isPromise(result) ? state : result;
-  if (!isContainer(lent) || mutationGuard.lent.some((each) => each.deref() === lent)) return;
-  mutationGuard.lent.push(new WeakRef(lent));
-  if (mutationGuard.lent.length > lentMax) mutationGuard.lent.shift();
+  if (!isContainer(lent) || guard.lent.some((each) => each.deref() === lent)) return;
+  guard.lent.push(new WeakRef(lent));
+  if (guard.lent.length > lentMax) guard.lent.shift();
 }
 
 /** Records what the state holds, from the top down, and what reads have given out. */
-function keep(member: LocalMember, mutationGuard: MutationGuard): void {
-  mutationGuard.kept = undefined;
+function keep(member: LocalMember, guard: MutationGuard): void {
+  guard.kept = undefined;
   if (hasTablets(member)) return;
-  if (!hasCredit(member, mutationGuard)) renewLater(member, mutationGuard);
-  if (!hasCredit(member, mutationGuard, reserve)) return;
+  if (!hasCredit(member, guard)) renewLater(member, guard);
+  if (!hasCredit(member, guard, reserve)) return;
   const { state } = member.replica;
   const contents = new Map<object, Contents>();
-  const { isWhole, cost } = writeDown([state], contents, mutationGuard.credit > 0 ? entriesMax : entriesMin);
-  mutationGuard.credit -= cost;
-  mutationGuard.kept = { state, contents, lent: new Map(), isWhole, entries: cost };
-  watchLent(member, mutationGuard);
+  const { isWhole, cost } = writeDown([state], contents, guard.credit > 0 ? entriesMax : entriesMin);
+  guard.credit -= cost;
+  guard.kept = { state, contents, lent: new Map(), isWhole, entries: cost };
+  watchLent(member, guard);
 }
 
 /**
  * A record made without credit is incomplete. Makes a full one once the credit is back, as the member may stay idle.
  */
-function renewLater(member: LocalMember, mutationGuard: MutationGuard): void {
+function renewLater(member: LocalMember, guard: MutationGuard): void {
   const renew = () => {
-    mutationGuard.renewal = undefined;
+    guard.renewal = undefined;
     if (member.batch.state === 'none' && !isGone(member)) renewRecord(member);
   };
-  const millis = (2 * entriesMax - mutationGuard.credit) / entriesPerMilli;
-  mutationGuard.renewal ??= member.host.runtime.after(millis, renew, 'background');
+  const millis = (2 * entriesMax - guard.credit) / entriesPerMilli;
+  guard.renewal ??= member.host.runtime.after(millis, renew, 'background');
 }
 
 /** Undoes what readers have changed, and records the state anew. */
@@ -183,20 +183,20 @@ export function renewRecord(member: LocalMember): void {
  * Records what reads have given out, unless it is recorded already. If the whole state is recorded, this is not needed:
  * everything else is not in the state.
  */
-function watchLent(member: LocalMember, mutationGuard: MutationGuard): void {
-  const { kept } = mutationGuard;
+function watchLent(member: LocalMember, guard: MutationGuard): void {
+  const { kept } = guard;
   if (!kept) {
-    if (mutationGuard.lent.length > 0) keep(member, mutationGuard);
+    if (guard.lent.length > 0) keep(member, guard);
     return;
   }
   if (kept.isWhole) return;
-  const given = mutationGuard.lent
+  const given = guard.lent
     .map((each) => each.deref())
     .filter((each) => each && each !== kept.state && !kept.lent.has(each));
-  if (given.length === 0 || !hasCredit(member, mutationGuard, reserve)) return;
+  if (given.length === 0 || !hasCredit(member, guard, reserve)) return;
   // begins with the latest read, whose result is the most likely to be changed
-  const { cost } = writeDown(given.reverse(), kept.lent, mutationGuard.credit > 0 ? entriesMax : entriesMin);
-  mutationGuard.credit -= cost;
+  const { cost } = writeDown(given.reverse(), kept.lent, guard.credit > 0 ? entriesMax : entriesMin);
+  guard.credit -= cost;
   kept.entries += cost;
 }
 
@@ -232,26 +232,26 @@ function writeDown(
 }
 
 /** Compares the state with the record. `isRead`: only a read can have changed the state since the record was made. */
-function check(member: LocalMember, mutationGuard: MutationGuard, isRead: boolean): void {
-  const { kept } = mutationGuard;
+function check(member: LocalMember, guard: MutationGuard, isRead: boolean): void {
+  const { kept } = guard;
   if (kept === undefined || kept.state !== member.replica.state) return;
-  mutationGuard.credit -= kept.entries;
+  guard.credit -= kept.entries;
   const changed = new Set<object>();
   for (const contents of [kept.contents, kept.lent])
     for (const [value, held] of contents) if (!isSame(value, held)) changed.add(value);
   if (changed.size === 0) return;
-  mutationGuard.kept = undefined;
-  const given = mutationGuard.lent.map((each) => each.deref());
+  guard.kept = undefined;
+  const given = guard.lent.map((each) => each.deref());
   if (!isRead && !holdsAny(given, changed, entriesMax)) return;
   // the changed object may be a list that the read made itself, or an object that the state no longer holds
   const isOfState = [...changed].some((value) => kept.contents.has(value));
-  if (!isOfState && findIn(member.replica.state, changed, member, mutationGuard) !== true) return;
+  if (!isOfState && findIn(member.replica.state, changed, member, guard) !== true) return;
   const what = `what a read of '${member.group}' gave was changed, which would make this replica differ from the others`;
   const remedy = 'Change a copy, such as structuredClone(value), or [...list].sort()';
   const made = new Map<object, object>();
   const again = asKept(member.replica.state, new Map([...kept.lent, ...kept.contents]), made);
   // only if no changed object is left in it: otherwise the function would see two copies of one object
-  if (kept.isWhole || findIn(again, new Set([...made.keys(), ...changed]), member, mutationGuard) === false) {
+  if (kept.isWhole || findIn(again, new Set([...made.keys(), ...changed]), member, guard) === false) {
     member.replica.state = again;
     noteOf(member, 'error', 'changed', `${what}: its state stays as it was. ${remedy}`);
     return;
@@ -267,11 +267,11 @@ function findIn(
   state: unknown,
   wanted: ReadonlySet<object>,
   member: LocalMember,
-  mutationGuard: MutationGuard,
+  guard: MutationGuard,
 ): boolean | undefined {
-  if (!hasCredit(member, mutationGuard, reserve)) return undefined;
+  if (!hasCredit(member, guard, reserve)) return undefined;
   const seen = new Set<object>();
   const isFound = holdsAny([state], wanted, searchMax, seen);
-  mutationGuard.credit -= entriesPerObject * seen.size;
+  guard.credit -= entriesPerObject * seen.size;
   return isFound || (seen.size > searchMax ? undefined : false);
 }

@@ -134,8 +134,8 @@ function isCopied({ behavior }: LocalMember): boolean {
 /** Encodes the whole state once, for all joiners. */
 function copy(member: LocalMember, tokens: readonly TransferToken[]): Promise<void> | undefined {
   const { host } = member;
-  const { state } = member.replica;
   const { runtime } = host;
+  const { state } = member.replica;
   const encoder = stateEncoder(state, host.refs);
   const chunks: SnapshotChunk[] = [];
   const from = runtime.now();

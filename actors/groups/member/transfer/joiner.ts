@@ -108,9 +108,10 @@ function checkKind({ host, group, replica }: LocalMember, state: unknown): void 
 }
 
 function restoreValue(member: LocalMember, value: unknown): Promise<void> | undefined {
-  const { fetched } = member.replica.arrival;
-  member.replica.arrival.incoming = undefined;
-  member.replica.arrival.fetched = undefined;
+  const { arrival } = member.replica;
+  const { fetched } = arrival;
+  arrival.incoming = undefined;
+  arrival.fetched = undefined;
   if (fetched) tabletsIn(value).forEach((blank, i) => Object.assign(blank, fetched[i]));
   const { restore } = member.behavior;
   const state = restore ? restore(value, earlierOf(member)) : value;
@@ -165,8 +166,9 @@ function startRestore(member: LocalMember, incoming: IncomingTransfer): Feed {
 
 /** Gives up a transfer. If `restore` is running, its iterable throws. */
 export function abandonState(member: LocalMember, why: string): void {
-  const { incoming } = member.replica.arrival;
-  member.replica.arrival.incoming = undefined;
+  const { arrival } = member.replica;
+  const { incoming } = arrival;
+  arrival.incoming = undefined;
   incoming?.feed?.fail(new TransferInterrupted(member.group, why));
 }
 
@@ -197,8 +199,8 @@ export function reportProgress(
 }
 
 /** What the member had before its node began this incarnation, for `restore`. */
-function earlierOf({ life: { former } }: LocalMember): Earlier<unknown, unknown> {
-  const { previous = undefined, unsent = [], uncertain = [] } = former ?? {};
+function earlierOf({ life }: LocalMember): Earlier<unknown, unknown> {
+  const { previous = undefined, unsent = [], uncertain = [] } = life.former ?? {};
   return { previous, unsent, uncertain };
 }
 
