@@ -6,8 +6,8 @@ import type { Behavior, Versioning } from '../host/member-parts/behavior.js';
 import { asShard } from '../host/node-parts/shard-route.js';
 import { synchronous } from '../host/runtime/unawaited.js';
 import { mayReply } from '../messages/unanswered.js';
-import { beginsUndefined } from './calling/undefined-result.js';
 import { onHold } from './composing/hold-deadlines.js';
+import { beginsUndefined } from './calling/undefined-result.js';
 import type { AnyProps } from './props.js';
 import { transient } from './transient.js';
 

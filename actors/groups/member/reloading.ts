@@ -1,9 +1,9 @@
 /** The option `reload`: a second spawn of a name gives its code to the running actor, which keeps its state. */
 import { inspect, isDeepStrictEqual } from 'node:util';
 import { isLeaving } from '../../../lib/member-phase.js';
+import { InvalidOption } from '../errors/errors.js';
 import type { Host } from '../host/host.js';
 import { type LocalMember, schedule } from '../host/local-member.js';
-import { InvalidOption } from '../errors/errors.js';
 import { snapshotSoon } from './compaction/snapshots.js';
 
 /** The member of a group, unless it leaves. */

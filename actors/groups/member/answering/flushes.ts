@@ -9,11 +9,11 @@
  */
 import type { ViewInfo } from '../../../../lib/events.js';
 import type { NodeId } from '../../../../lib/ids.js';
-import type { LocalMember } from '../../host/local-member.js';
-import type { FlushAccount } from '../../host/member-parts/flushes.js';
+import { FlushFailed } from '../../errors/errors.js';
 import type { Deferred } from '../../queues/deferred.js';
 import type { Outbox } from '../../queues/receipts.js';
-import { FlushFailed } from '../../errors/errors.js';
+import type { LocalMember } from '../../host/local-member.js';
+import type { FlushAccount } from '../../host/member-parts/flushes.js';
 
 function accountOf({ flushes }: LocalMember): FlushAccount {
   return (flushes.account ??= {});

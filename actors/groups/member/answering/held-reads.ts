@@ -2,9 +2,9 @@
  * Delays the result of a leased read until every member has the state that it shows on disk. A durable group may
  * recover from the write-ahead log of any member of its last view, so until then a crash can roll that state back (N6).
  */
+import { unwatched } from '../../queues/deferred.js';
 import type { LocalMember } from '../../host/local-member.js';
 import type { HistoryPoint } from '../../host/replica/replica.js';
-import { unwatched } from '../../queues/deferred.js';
 
 /** A view takes no position, but `onView` may change the state. So both must have been reached. */
 function covers(one: HistoryPoint, other: HistoryPoint): boolean {

@@ -16,12 +16,12 @@
  * A durable group's replies to `ask` wait for the disks too, but in the core, which sends them: see `answerClient` in
  * lib/requests/serving.ts. The core also decides when a `flush()` is done, and flushes.ts tells the caller.
  */
-import type { LocalMember } from '../../host/local-member.js';
-import type { HistoryPoint } from '../../host/replica/replica.js';
 import { NotAMember } from '../../errors/errors.js';
 import { failUnconfirmed, noteDurable, noteStable } from '../../queues/receipts.js';
-import { noteSynced } from '../composing/relay.js';
+import type { LocalMember } from '../../host/local-member.js';
+import type { HistoryPoint } from '../../host/replica/replica.js';
 import { tellUpTo } from '../composing/actor-sends.js';
+import { noteSynced } from '../composing/relay.js';
 import { failHeldReads, releaseReads } from './held-reads.js';
 
 /** Called when every member has received this member's multicasts up to this number. */

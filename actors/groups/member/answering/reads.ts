@@ -5,9 +5,9 @@
 import { hasReached, placed, type ReadIndex } from '../../../../lib/group/leased-reads.js';
 import { wedgedFor } from '../../../../lib/inspection/inspect.js';
 import { hasState } from '../../../../lib/member-phase.js';
+import { sentBefore } from '../../queues/receipts.js';
 import type { LocalMember } from '../../host/local-member.js';
 import type { Waiter } from '../../host/member-parts/reads.js';
-import { sentBefore } from '../../queues/receipts.js';
 
 /** Runs the reads that need not wait any more. */
 export function answerReads(member: LocalMember): void {

@@ -6,18 +6,18 @@ import { type ActorPath, dispatch, type Logger, Nobody, type Ref } from 'nact';
 import type { RequestHead, Delivery, ViewInfo } from '../../../../lib/events.js';
 import { nameOf } from '../../../../lib/ids.js';
 import { copyOfValue } from '../../../storage/codec/copying.js';
-import type { LocalMember } from '../../host/local-member.js';
-import { type NactRef, outside } from '../../host/nact/nact-internals.js';
-import { encodedReply, sendReply } from '../../messages/replies.js';
+import type { ReplicatedContext } from '../../types/composing.js';
 import type { Client, Context } from '../../types/context.js';
 import type { Member as ViewMember, View } from '../../types/views.js';
-import type { Staged } from '../../host/replica/effect-state.js';
-import type { ReplicatedContext } from '../../types/composing.js';
 import type { EffectRefused } from '../../errors/errors.js';
-import { stageCancel, stagedFor, stageSend, stageTimer } from '../composing/effects.js';
-import { createRandom } from './random.js';
+import type { LocalMember } from '../../host/local-member.js';
+import { type NactRef, outside } from '../../host/nact/nact-internals.js';
+import type { Staged } from '../../host/replica/effect-state.js';
+import { encodedReply, sendReply } from '../../messages/replies.js';
 import { traceVersion } from '../versions/tracing.js';
 import { isRecorded, noteReply } from '../comparing/recording.js';
+import { stageCancel, stagedFor, stageSend, stageTimer } from '../composing/effects.js';
+import { createRandom } from './random.js';
 
 const nobody = new Nobody();
 

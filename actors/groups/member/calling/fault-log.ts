@@ -2,10 +2,10 @@
 import { inspect } from 'node:util';
 import { asContents } from '../../../../lib/contents.js';
 import { summaryOf } from '../../../storage/codec/thrown.js';
+import type { Taken } from '../../queues/mailbox.js';
 import type { Host } from '../../host/host.js';
 import type { NactActor, NactParent, NactRef } from '../../host/nact/nact-internals.js';
 import { logFieldsOf } from '../../host/registry.js';
-import type { Taken } from '../../queues/mailbox.js';
 
 /** The mailbox item at which a member threw, keyed by the supervision context that `onCrash` gets. */
 export const items = new WeakMap<object, Taken>();

@@ -1,18 +1,18 @@
 /** Applies a view or a message to the state only, as in a log replay: there are no events, replies or receipts. */
 import { must } from '../../../../lib/assert.js';
 import type { Delivery, ViewInfo } from '../../../../lib/events.js';
+import { kindHold, kindOf } from '../../../storage/codec/internal.js';
 import { call, isPromise } from '../../host/callbacks/calls.js';
 import type { LocalMember } from '../../host/local-member.js';
 import { decodePayload, isInternal, takeInternal } from '../../messages/payload.js';
-import { kindHold, kindOf } from '../../../storage/codec/internal.js';
+import { applySwitch, isSwitch } from '../versions/switching.js';
 import { enterView } from '../composing/effects.js';
 import { keepIfStopped, noteRetried } from '../composing/failed-messages.js';
+import { takeHold } from '../composing/hold.js';
 import { isIndirect, noMessage, takeBookkeeping, takeIndirect } from '../composing/receiving.js';
 import { contextOf } from './context.js';
-import { stateWithout } from './undefined-result.js';
-import { applySwitch, isSwitch } from '../versions/switching.js';
-import { takeHold } from '../composing/hold.js';
 import { commitCall } from './outcome.js';
+import { stateWithout } from './undefined-result.js';
 
 /** Calls `onView` for the member's current view, and passes on its error or rejection. */
 export function applyView(member: LocalMember, info: ViewInfo): Promise<void> | undefined {

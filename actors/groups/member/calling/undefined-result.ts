@@ -6,9 +6,9 @@
  * There is one exception: a state that may begin as `undefined` may become `undefined` again.
  */
 import type { Delivery } from '../../../../lib/events.js';
+import type { CommonProps } from '../../types/props.js';
 import type { LocalMember } from '../../host/local-member.js';
 import { logFieldsOf } from '../../host/registry.js';
-import type { CommonProps } from '../../types/props.js';
 import { brief, placeOf } from './fault-log.js';
 
 /**

@@ -2,11 +2,11 @@
  * Captures a shard's stored rows for a snapshot. A *tablet* is one replica's rows: recent changes in memory, over a
  * *volume* in an embedded database. The capture shares the rows' values with the tablet, so it is quick.
  */
-import { CheckpointState } from '../../host/wal/checkpoint-state.js';
-import type { LocalMember } from '../../host/local-member.js';
-import { append, type WriteAheadLog, type OpenLog } from '../../host/wal/write-ahead-log.js';
 import { copyWith, isStored, servedTablets } from '../../../storage/store/keeping/stored-state.js';
 import type { TabletData } from '../../../storage/store/tablet-types.js';
+import type { LocalMember } from '../../host/local-member.js';
+import { CheckpointState } from '../../host/wal/checkpoint-state.js';
+import { append, type WriteAheadLog, type OpenLog } from '../../host/wal/write-ahead-log.js';
 
 /** True if the member's state has tablets. Only a shard's can: any other state is the user's. */
 export function hasTablets({ isDurable, host, group, replica }: LocalMember): boolean {

@@ -8,12 +8,12 @@
 import { must } from '../../../../lib/assert.js';
 import { isSettled } from '../../../../lib/member-phase.js';
 import { familyOf } from '../../../storage/disk/names.js';
+import { isConverting, servedTablets, tabletsIn, totalOf } from '../../../storage/store/keeping/stored-state.js';
+import { type Stores, volumeKey } from '../../../storage/store/keeping/stores.js';
 import type { Host } from '../../host/host.js';
 import { type LocalMember, schedule } from '../../host/local-member.js';
 import { type Capture, CheckpointState } from '../../host/wal/checkpoint-state.js';
 import type { WriteAheadLog } from '../../host/wal/write-ahead-log.js';
-import { isConverting, servedTablets, tabletsIn, totalOf } from '../../../storage/store/keeping/stored-state.js';
-import { type Stores, volumeKey } from '../../../storage/store/keeping/stores.js';
 import { hasTablets } from './capturing.js';
 import { flushCapture } from './flushing.js';
 import { trySnapshot } from './snapshots.js';

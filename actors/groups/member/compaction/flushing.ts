@@ -6,14 +6,14 @@
  */
 import { must } from '../../../../lib/assert.js';
 import { asideEnd, familyOf } from '../../../storage/disk/names.js';
-import type { LocalMember } from '../../host/local-member.js';
-import type { Capture } from '../../host/wal/checkpoint-state.js';
-import type { WriteAheadLog } from '../../host/wal/write-ahead-log.js';
 import { servedTablets } from '../../../storage/store/keeping/stored-state.js';
 import { type Stores, volumeKey } from '../../../storage/store/keeping/stores.js';
 import type { TabletData } from '../../../storage/store/tablet-types.js';
 import { flushLanes } from '../../../storage/store/tablets/flush-room.js';
 import type { Volume, VolumeName } from '../../../storage/store/volume.js';
+import type { LocalMember } from '../../host/local-member.js';
+import type { Capture } from '../../host/wal/checkpoint-state.js';
+import type { WriteAheadLog } from '../../host/wal/write-ahead-log.js';
 import { copyRows } from './cloning.js';
 import { volumesOf } from './volume-users.js';
 

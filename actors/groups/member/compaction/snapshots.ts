@@ -9,10 +9,10 @@ import { type LogRecordOf } from '../../../../lib/durable/records.js';
 import { hasState, isCurrent, isDiscarding, isLeaving } from '../../../../lib/member-phase.js';
 import { snapshotEncoder, stateEncoder, type SnapshotEncoder } from '../../../storage/codec/snapshot.js';
 import { summaryOf } from '../../../storage/codec/thrown.js';
-import { outlineOf } from '../../host/replica/system-state.js';
 import { type LocalMember, schedule } from '../../host/local-member.js';
-import { append, type WriteAheadLog, type OpenLog } from '../../host/wal/write-ahead-log.js';
+import { outlineOf } from '../../host/replica/system-state.js';
 import { nextRound } from '../../host/runtime/run-loop.js';
+import { append, type WriteAheadLog, type OpenLog } from '../../host/wal/write-ahead-log.js';
 import { withHeads } from '../transfer/head.js';
 import { captureState, hasTablets } from './capturing.js';
 

@@ -3,10 +3,10 @@
  * logs are not included: those are read from the node's folder.
  */
 import { hasState } from '../../../../lib/member-phase.js';
-import type { LocalMember } from '../../host/local-member.js';
 import { tabletsIn } from '../../../storage/store/keeping/stored-state.js';
 import type { TabletData } from '../../../storage/store/tablet-types.js';
 import type { VolumeName } from '../../../storage/store/volume.js';
+import type { LocalMember } from '../../host/local-member.js';
 import { hasTablets } from './capturing.js';
 
 /** The tablets of a member, unless it has discarded its state. */

@@ -1,12 +1,12 @@
 /** Computes the fingerprint of a whole state, in slices that do not block the event loop. */
+import { isSettled } from '../../../../lib/member-phase.js';
 import { hashOfText, mixed, printsOf } from '../../../storage/codec/fingerprint.js';
 import { contentOf } from '../../../storage/codec/snapshot.js';
-import type { LocalMember } from '../../host/local-member.js';
-import { Budget, nextRound } from '../../host/runtime/run-loop.js';
 import { servedTablets } from '../../../storage/store/keeping/stored-state.js';
 import type { Summary } from '../../../storage/store/volume.js';
+import type { LocalMember } from '../../host/local-member.js';
+import { Budget, nextRound } from '../../host/runtime/run-loop.js';
 import { allComparedIn, isOpaque } from './recording.js';
-import { isSettled } from '../../../../lib/member-phase.js';
 
 /**
  * The fingerprint of the present state. The actor must wait for it, unless it is taken of the user's `snapshot`.

@@ -3,11 +3,11 @@
  * They are compared with the other replicas (rounds.ts) and with a replay of the log (durable/replay-check.ts).
  */
 import { inspect } from 'node:util';
-import { hashOfBytes, hashOfText, hintsIn, mixed, type Path, type Print } from '../../../storage/codec/fingerprint.js';
 import { asContents } from '../../../../lib/contents.js';
-import type { StagedEffect } from '../../host/replica/effect-state.js';
+import { hashOfBytes, hashOfText, hintsIn, mixed, type Path, type Print } from '../../../storage/codec/fingerprint.js';
 import type { Host } from '../../host/host.js';
 import type { LocalMember } from '../../host/local-member.js';
+import type { StagedEffect } from '../../host/replica/effect-state.js';
 import type { Comparing } from '../../host/replica/replica.js';
 import type { Runtime } from '../../host/runtime/runtime.js';
 

@@ -13,14 +13,14 @@ import { incarnationOf, nameOf, type NodeId } from '../../../../lib/ids.js';
 import { isSettled } from '../../../../lib/member-phase.js';
 import { mayBeEqual, type Path, type Print, printAt, printsOf } from '../../../storage/codec/fingerprint.js';
 import { summaryOf } from '../../../storage/codec/thrown.js';
-import type { LocalMember } from '../../host/local-member.js';
-import { tell } from '../../host/host.js';
-import { noteOf } from '../../host/registry.js';
 import { firstMismatch, Results } from '../../queues/results.js';
+import { BackgroundCheck } from '../../host/background-check.js';
+import { tell } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
+import { noteOf } from '../../host/registry.js';
+import { printOfWhole } from './full-fingerprint.js';
 import { type Message, messageIn, type Plan, type Report } from './messages.js';
 import { allowancesOf, basisOf, comparedIn, hintsOf, isOpaque, placeOf } from './recording.js';
-import { printOfWhole } from './full-fingerprint.js';
-import { BackgroundCheck } from '../../host/background-check.js';
 
 /** The time between a plan and its stop, in milliseconds. It doubles while members stop at different positions. */
 const leadMillis = { least: 50, most: 1600 };

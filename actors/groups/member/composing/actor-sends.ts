@@ -4,8 +4,8 @@
  */
 import { dispatch } from 'nact';
 import type { Delivery } from '../../../../lib/events.js';
-import { decodeValue } from '../../../storage/codec/values.js';
 import { summaryOf } from '../../../storage/codec/thrown.js';
+import { decodeValue } from '../../../storage/codec/values.js';
 import type { LocalMember } from '../../host/local-member.js';
 import { type NactRef, outside } from '../../host/nact/nact-internals.js';
 import { deadLetter, reach, RemoteRef } from '../../messages/remote.js';

@@ -11,17 +11,17 @@ import type { Delivery } from '../../../../lib/events.js';
 import { hasState, isSending, isSettled } from '../../../../lib/member-phase.js';
 import { internal, kindFire } from '../../../storage/codec/internal.js';
 import { messageOfThrown } from '../../../storage/codec/thrown.js';
-import { Alarm } from '../../host/replica/effect-state.js';
-import type { LocalMember } from '../../host/local-member.js';
-import { noteOf } from '../../host/registry.js';
-import { isFenced } from '../../host/node-parts/shard-route.js';
-import { roomOf, send, sendInMembership } from '../../messages/sending.js';
-import { classOf } from '../../queues/receipts.js';
 import type { Deadline } from '../../types/composing.js';
 import { GroupFull, GroupWedged } from '../../errors/errors.js';
+import { classOf } from '../../queues/receipts.js';
+import type { LocalMember } from '../../host/local-member.js';
+import { isFenced } from '../../host/node-parts/shard-route.js';
+import { noteOf } from '../../host/registry.js';
+import { Alarm } from '../../host/replica/effect-state.js';
+import { roomOf, send, sendInMembership } from '../../messages/sending.js';
 import { groupTimeOf } from './group-time.js';
-import { later } from './relay.js';
 import { holdsDeadline } from './hold.js';
+import { later } from './relay.js';
 
 /** The alarm reads the clock at least this often, in milliseconds: timers stop while a machine sleeps. */
 const pollMillis = 500;

@@ -7,8 +7,8 @@
  * each number to its own send with the same cause, drops what is left over, and leaves a number empty if it has none.
  */
 import { blocksOf, isCount, prefixBytes } from '../../../storage/codec/send-batch.js';
-import type { SystemState } from '../../host/replica/system-state.js';
 import { causeIn, SendLog, tagOf } from '../../queues/send-log.js';
+import type { SystemState } from '../../host/replica/system-state.js';
 
 /**
  * The sends after the number `after` that positions up to `position` have caused. Tags count backwards from the end of

@@ -3,8 +3,8 @@
  * *source*) has *vanished*: every copy of its state is gone, so it can never retransmit an old send.
  */
 import { tombstoneOf } from '../../../../lib/membership/restart/ledger.js';
-import type { Counter, SystemState } from '../../host/replica/system-state.js';
 import type { LocalMember } from '../../host/local-member.js';
+import type { Counter, SystemState } from '../../host/replica/system-state.js';
 import { groupTimeOf } from './group-time.js';
 
 /** The oldest member polls this often, in milliseconds. */

@@ -1,12 +1,12 @@
 /** Tells `explain`, the metrics and the inspector about pending timers and unconfirmed sends. */
-import type { LocalMember } from '../../host/local-member.js';
-import { type PendingReport, targetsMax } from '../../host/reports/pending-report.js';
 import type { Explanation, PendingSends, PendingTimers } from '../../types/domain.js';
+import type { LocalMember } from '../../host/local-member.js';
+import type { SystemState } from '../../host/replica/system-state.js';
+import { type PendingReport, targetsMax } from '../../host/reports/pending-report.js';
 import { groupTimeOf } from './group-time.js';
-import { obstacleBefore } from './obstacles.js';
 import { timeUnder } from './hold-deadlines.js';
 import { holdText } from './hold.js';
-import type { SystemState } from '../../host/replica/system-state.js';
+import { obstacleBefore } from './obstacles.js';
 
 /** A target counts as slow if it has confirmed nothing for this long, in milliseconds. */
 const slowMillis = 1000;

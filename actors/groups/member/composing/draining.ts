@@ -7,14 +7,14 @@ import { isJoined, isLeaving, isSettled } from '../../../../lib/member-phase.js'
 import { partIn } from '../../../../lib/shard-names.js';
 import { internal, kindProbe } from '../../../storage/codec/internal.js';
 import { probeAnswers, ProbeQuestion } from '../../../storage/codec/send-batch.js';
-import { counterKey, hasPending } from '../../host/replica/system-state.js';
-import type { LocalMember } from '../../host/local-member.js';
-import { hold, ownCaller, ownHeld } from '../../messages/backpressure.js';
 import { markSent, sentBefore } from '../../queues/receipts.js';
 import type { SendLog } from '../../queues/send-log.js';
+import type { LocalMember } from '../../host/local-member.js';
+import { LeaveProbes } from '../../host/replica/leave-probes.js';
+import { counterKey, hasPending } from '../../host/replica/system-state.js';
+import { hold, ownCaller, ownHeld } from '../../messages/backpressure.js';
 import { absenceOf, holderOf } from './obstacles.js';
 import { relayRequest } from './transmitting.js';
-import { LeaveProbes } from '../../host/replica/leave-probes.js';
 
 /** The wait polls this often, in milliseconds. */
 const pollMillis = 5;

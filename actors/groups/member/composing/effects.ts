@@ -6,9 +6,8 @@
  * Invariant: whether a call throws depends only on the replicated state and the call's arguments.
  */
 import { inspect } from 'node:util';
-import { asContents } from '../../../../lib/contents.js';
-import { none } from '../../../../lib/lists.js';
 import { must } from '../../../../lib/assert.js';
+import { asContents } from '../../../../lib/contents.js';
 import type { Delivery, ViewInfo } from '../../../../lib/events.js';
 import {
   effectBytesMax,
@@ -18,24 +17,25 @@ import {
   timersBytesMax,
   timersMax,
 } from '../../../../lib/limits.js';
+import { none } from '../../../../lib/lists.js';
+import { hashOfBytes } from '../../../storage/codec/fingerprint.js';
 import { contextIfFits } from '../../../storage/codec/trace-context.js';
 import { encodeValue } from '../../../storage/codec/values.js';
-import type { Staged, StagedEffect } from '../../host/replica/effect-state.js';
-import { followView, outboxSharesOf, SystemState, unnumbered } from '../../host/replica/system-state.js';
+import { predatesEffects, predatesRepeats, whyNoEffects } from '../../../legacy/views.js';
+import { sendTo, type SendTarget, type TimerOptions } from '../../types/composing.js';
+import { BacklogFull, EffectRefused, InvalidOption, MessageTooLarge, NotEncodable } from '../../errors/errors.js';
+import { SendLog, tagOf, weightOf } from '../../queues/send-log.js';
+import { PendingTimer, weightOfTimer } from '../../queues/timers.js';
 import type { Host } from '../../host/host.js';
 import type { LocalMember } from '../../host/local-member.js';
 import { checkKeys } from '../../host/options/options.js';
+import type { Staged, StagedEffect } from '../../host/replica/effect-state.js';
+import { followView, outboxSharesOf, SystemState, unnumbered } from '../../host/replica/system-state.js';
 import { traceContextOf } from '../../messages/payload.js';
 import { groupBehind, isActor } from '../../messages/references.js';
-import { SendLog, tagOf, weightOf } from '../../queues/send-log.js';
-import { PendingTimer, weightOfTimer } from '../../queues/timers.js';
-import { sendTo, type SendTarget, type TimerOptions } from '../../types/composing.js';
-import { BacklogFull, EffectRefused, InvalidOption, MessageTooLarge, NotEncodable } from '../../errors/errors.js';
-import { predatesEffects, predatesRepeats, whyNoEffects } from '../../../legacy/views.js';
+import { isRecorded, noteEffects } from '../comparing/recording.js';
 import { tellingOf } from './actor-sends.js';
 import { traceEntered, traceSend, traceTimer } from './tracing.js';
-import { isRecorded, noteEffects } from '../comparing/recording.js';
-import { hashOfBytes } from '../../../storage/codec/fingerprint.js';
 
 /** Throws {@link EffectRefused} unless the call with this context may have effects. Returns those that it has so far. */
 export function stagedFor(

@@ -11,9 +11,9 @@ import { retrySource } from '../../../../lib/trace/format.js';
 import { internal, kindFire, kindMessage, kindOf, kindSent, unguarded } from '../../../storage/codec/internal.js';
 import { messageAt } from '../../../storage/codec/trace-context.js';
 import { encodeValue } from '../../../storage/codec/values.js';
-import { addFailed, FailedMessages } from '../../host/replica/system-state.js';
 import type { LocalMember } from '../../host/local-member.js';
 import { noteOf } from '../../host/registry.js';
+import { addFailed, FailedMessages } from '../../host/replica/system-state.js';
 import { decodePayload } from '../../messages/payload.js';
 
 /** Called when the function has thrown at a message. Keeps it if the call has met a limit, and then returns true. */

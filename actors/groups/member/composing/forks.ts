@@ -11,9 +11,9 @@ import { createHash } from 'node:crypto';
 import { spansKept } from '../../../../lib/limits.js';
 import { blocksOf, isCount, prefixBytes } from '../../../storage/codec/send-batch.js';
 import { messageAt } from '../../../storage/codec/trace-context.js';
+import type { SendLog } from '../../queues/send-log.js';
 import type { RelayLink } from '../../host/replica/effect-state.js';
 import type { BatchCursor, Span } from '../../host/replica/system-state.js';
-import type { SendLog } from '../../queues/send-log.js';
 
 /** The most sends that one reply describes: a *page*. */
 const pageSends = 4096;

@@ -5,12 +5,12 @@
  */
 import type { Delivery } from '../../../../lib/events.js';
 import { bodyOf } from '../../../storage/codec/internal.js';
-import { timeUnder } from './hold-deadlines.js';
-import type { LocalMember } from '../../host/local-member.js';
-import { unnumbered, type SystemState } from '../../host/replica/system-state.js';
 import type { SendLog } from '../../queues/send-log.js';
 import { PendingTimer } from '../../queues/timers.js';
+import type { LocalMember } from '../../host/local-member.js';
+import { unnumbered, type SystemState } from '../../host/replica/system-state.js';
 import { systemStateOf } from './effects.js';
+import { timeUnder } from './hold-deadlines.js';
 import { traceHold, traceTimer } from './tracing.js';
 
 /** True while this member's group is held. */

@@ -3,8 +3,8 @@
  * follow the sends of an *ancestor*, a group from which this one has split off.
  */
 import type { Config } from '../../../../lib/membership/configuration.js';
-import type { Replica } from '../../host/replica/replica.js';
 import { groupHolding, type Whereabouts } from '../../host/node-parts/shard-route.js';
+import type { Replica } from '../../host/replica/replica.js';
 
 /** What a host knows of its domain's groups. */
 interface KnownGroups extends Whereabouts {

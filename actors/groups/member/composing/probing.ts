@@ -7,8 +7,8 @@ import { doubled } from '../../../../lib/backoff.js';
 import { isGone } from '../../../../lib/member-phase.js';
 import { internal, kindProbe } from '../../../storage/codec/internal.js';
 import { probeAnswers } from '../../../storage/codec/send-batch.js';
-import type { Relay } from '../../host/replica/effect-state.js';
 import type { LocalMember } from '../../host/local-member.js';
+import type { Relay } from '../../host/replica/effect-state.js';
 import { isAbsent } from './obstacles.js';
 import { relayRequest } from './transmitting.js';
 

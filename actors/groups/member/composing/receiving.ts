@@ -15,6 +15,11 @@ import { type BatchHeader, isCount, prefixBytes, sectionsOf, unpackHeader } from
 import { messageAt } from '../../../storage/codec/trace-context.js';
 import { decodePart } from '../../../storage/codec/values.js';
 import { Marker, noRefs } from '../../../storage/codec/wire-format.js';
+import { NotDecodable } from '../../errors/errors.js';
+import type { SendLog } from '../../queues/send-log.js';
+import { PendingTimer, type Timers } from '../../queues/timers.js';
+import { tell } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import {
   type BatchCursor,
   chainOf,
@@ -25,18 +30,13 @@ import {
   type SystemState,
 } from '../../host/replica/system-state.js';
 import { isCongested } from '../../messages/backpressure.js';
-import type { LocalMember } from '../../host/local-member.js';
-import { tell } from '../../host/host.js';
-import type { SendLog } from '../../queues/send-log.js';
-import { PendingTimer, type Timers } from '../../queues/timers.js';
-import { NotDecodable } from '../../errors/errors.js';
-import { systemStateOf, replaysWithoutEffects } from './effects.js';
-import { noteOrigin, spansFrom } from './forks.js';
-import { traceOutbox, traceReceived, traceTimer } from './tracing.js';
-import { isSilent } from './counter-expiry.js';
 import { placeOf } from '../comparing/recording.js';
 import { noteDifference } from '../comparing/rounds.js';
 import { adoptEpoch, align, dropUnlisted, isListing } from './aligning.js';
+import { isSilent } from './counter-expiry.js';
+import { systemStateOf, replaysWithoutEffects } from './effects.js';
+import { noteOrigin, spansFrom } from './forks.js';
+import { traceOutbox, traceReceived, traceTimer } from './tracing.js';
 
 /** The result of {@link takeIndirect} if the user's function has nothing to do. */
 export const noMessage = Symbol('no message');

@@ -10,24 +10,24 @@
  */
 import type { Delivery } from '../../../../lib/events.js';
 import { isSending, isSettled } from '../../../../lib/member-phase.js';
-import { encode } from '../../../storage/codec/encoder.js';
 import { decode } from '../../../storage/codec/decoder.js';
+import { encode } from '../../../storage/codec/encoder.js';
 import { bodyOf, internal, kindRelayed } from '../../../storage/codec/internal.js';
 import { noRefs } from '../../../storage/codec/wire-format.js';
-import { Relay, RelayLink } from '../../host/replica/effect-state.js';
-import type { SystemState } from '../../host/replica/system-state.js';
+import { GroupFull, MessageTooLarge } from '../../errors/errors.js';
+import { causeIn, type SendLog } from '../../queues/send-log.js';
 import type { LocalMember } from '../../host/local-member.js';
 import { isFenced } from '../../host/node-parts/shard-route.js';
+import { Relay, RelayLink } from '../../host/replica/effect-state.js';
+import type { SystemState } from '../../host/replica/system-state.js';
 import { sendInMembership } from '../../messages/sending.js';
-import { causeIn, type SendLog } from '../../queues/send-log.js';
-import { GroupFull, MessageTooLarge } from '../../errors/errors.js';
+import { type Listing, listingOf, settledAt } from './aligning.js';
 import { askAncestors, clearedTargets } from './ancestors.js';
+import { sweepMillis, vanishedSources } from './counter-expiry.js';
 import { probe } from './probing.js';
 import type { MarkerBody } from './receiving.js';
 import { type OpenBatches, sendOpen, type Stream, transmit } from './transmitting.js';
 import { compareAtMarker } from './warnings.js';
-import { sweepMillis, vanishedSources } from './counter-expiry.js';
-import { type Listing, listingOf, settledAt } from './aligning.js';
 
 /** A marker that has only confirmations waits this long, so that it can carry more of them. In milliseconds. */
 const confirmMillis = 10;

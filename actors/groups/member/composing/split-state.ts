@@ -8,6 +8,7 @@ import { prefixBytes } from '../../../storage/codec/send-batch.js';
 import { messageAt } from '../../../storage/codec/trace-context.js';
 import { decodePart } from '../../../storage/codec/values.js';
 import { ifPossible } from '../../../storage/disk/failures.js';
+import { PendingTimer } from '../../queues/timers.js';
 import type { LocalMember } from '../../host/local-member.js';
 import {
   addCounter,
@@ -22,10 +23,9 @@ import {
   releaseShares,
   type SystemState,
 } from '../../host/replica/system-state.js';
-import { PendingTimer } from '../../queues/timers.js';
 import { cancelTimer, systemStateOf } from './effects.js';
-import { traceTimer } from './tracing.js';
 import { timeUnder } from './hold-deadlines.js';
+import { traceTimer } from './tracing.js';
 
 /** The part of the system state that moves to the new group. It is immutable plain data. */
 export interface Bequest {

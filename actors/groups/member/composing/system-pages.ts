@@ -9,6 +9,10 @@ import { encode } from '../../../storage/codec/encoder.js';
 import { pageMark as mark } from '../../../storage/codec/page-mark.js';
 import { blocksOf, isCount, lengthAt, lengthBytes, prefixBytes } from '../../../storage/codec/send-batch.js';
 import { noRefs } from '../../../storage/codec/wire-format.js';
+import { plainPage } from '../../../legacy/pages.js';
+import { NotDecodable } from '../../errors/errors.js';
+import { SendLog, weightOf } from '../../queues/send-log.js';
+import { PendingTimer } from '../../queues/timers.js';
 import {
   addCounter,
   addFailed,
@@ -21,10 +25,6 @@ import {
   SystemState,
   type Span,
 } from '../../host/replica/system-state.js';
-import { plainPage } from '../../../legacy/pages.js';
-import { SendLog, weightOf } from '../../queues/send-log.js';
-import { PendingTimer } from '../../queues/timers.js';
-import { NotDecodable } from '../../errors/errors.js';
 import { areSpans } from './forks.js';
 
 const Page = {

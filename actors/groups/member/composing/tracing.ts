@@ -6,11 +6,11 @@ import { addressOfPart } from '../../../../lib/shard-names.js';
 import type { CallPlace } from '../../../../lib/trace/format.js';
 import { prefixBytes } from '../../../storage/codec/send-batch.js';
 import { isTraced, tracedBytes } from '../../../storage/codec/trace-context.js';
-import type { OpenCall } from '../../host/replica/effect-state.js';
-import type { Counter, SystemState, TracedCopy } from '../../host/replica/system-state.js';
-import type { LocalMember } from '../../host/local-member.js';
 import type { SendLog } from '../../queues/send-log.js';
 import type { PendingTimer } from '../../queues/timers.js';
+import type { LocalMember } from '../../host/local-member.js';
+import type { OpenCall } from '../../host/replica/effect-state.js';
+import type { Counter, SystemState, TracedCopy } from '../../host/replica/system-state.js';
 
 function copyOf({ host: { incarnation } }: LocalMember, systemState: SystemState): TracedCopy {
   const trace = must(incarnation.trace, 'the trace of a record');

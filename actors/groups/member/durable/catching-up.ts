@@ -6,21 +6,21 @@
 import { fieldsOf, readRecord } from '../../../../lib/durable/records.js';
 import { seekSuffix, Suffix } from '../../../../lib/durable/suffix.js';
 import type { GroupItem, TransferToken } from '../../../../lib/events.js';
+import { concat } from '../../../../lib/wire/bytes.js';
 import type { StateCopy } from '../../../../lib/wire/durable-messages.js';
 import { sizeOf, SnapshotDecoder, stateEncoder } from '../../../storage/codec/snapshot.js';
+import { isStored } from '../../../storage/store/keeping/stored-state.js';
 import { tell } from '../../host/host.js';
 import type { LocalMember } from '../../host/local-member.js';
-import { append, type WriteAheadLog } from '../../host/wal/write-ahead-log.js';
 import { clearOmissions } from '../../host/replica/replica.js';
-import { isStored } from '../../../storage/store/keeping/stored-state.js';
-import { reportProgress } from '../transfer/joiner.js';
-import { behind } from '../transfer/head.js';
+import { append, type WriteAheadLog } from '../../host/wal/write-ahead-log.js';
 import { refusing, startInstead, startSnapshots } from '../transfer/donor.js';
-import { hasRowsToLend, lendStates } from './row-transfer.js';
+import { behind } from '../transfer/head.js';
+import { reportProgress } from '../transfer/joiner.js';
+import { checksumOf, encodesBeside } from '../compaction/snapshots.js';
 import { oldLogOf } from './old-logs.js';
 import { recoverFrom } from './recovering.js';
-import { checksumOf, encodesBeside } from '../compaction/snapshots.js';
-import { concat } from '../../../../lib/wire/bytes.js';
+import { hasRowsToLend, lendStates } from './row-transfer.js';
 
 type ViewItem = Extract<GroupItem, { kind: 'view' }>;
 type SuffixItem = Extract<GroupItem, { kind: 'state' }>;

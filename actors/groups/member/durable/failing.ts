@@ -1,11 +1,11 @@
 /** What a member does when its disk fails. It never goes on with a log after a failed write or sync. */
 import type { NodeId } from '../../../../lib/ids.js';
 import { isGone, isLeaving } from '../../../../lib/member-phase.js';
-import { staysDown } from '../../../storage/disk/failures.js';
-import type { LocalMember } from '../../host/local-member.js';
-import { failRest } from '../../queues/receipts.js';
-import { advance, beginLeave, beginRejoin } from '../lifecycle/lifecycle.js';
 import { DiskFailed } from '../../../storage/disk/disk-failed.js';
+import { staysDown } from '../../../storage/disk/failures.js';
+import { failRest } from '../../queues/receipts.js';
+import type { LocalMember } from '../../host/local-member.js';
+import { advance, beginLeave, beginRejoin } from '../lifecycle/lifecycle.js';
 import { tellStop } from './idle-logs.js';
 
 /** Leaves the group, so that the others can confirm again, and fetches the state anew. A lone member stops its node. */

@@ -2,17 +2,18 @@
  * Write-ahead logging: what the core delivers to a durable member goes into its write-ahead log (WAL) on the way to the
  * mailbox. So the disk does not wait for the actor, and the actor does not wait for the disk.
  */
+import { must } from '../../../../lib/assert.js';
 import { loggedView, messagesOf } from '../../../../lib/durable/records.js';
 import type { GroupItem } from '../../../../lib/events.js';
-import { must } from '../../../../lib/assert.js';
 import { hasState, isCurrent, isGone } from '../../../../lib/member-phase.js';
-import { type LocalMember, schedule } from '../../host/local-member.js';
+import { singlesOf } from '../../../../lib/multicasts/deliveries.js';
 import { tell } from '../../host/host.js';
+import { type LocalMember, schedule } from '../../host/local-member.js';
 import { append, WriteAheadLog, type Disk, type WalListener } from '../../host/wal/write-ahead-log.js';
-import { takeMissed } from './catching-up.js';
 import { endCheckpoints, reviewCheckpoints } from '../compaction/checkpoints.js';
+import { beginSnapshot, snapshotAtEnd, snapshotIfDue } from '../compaction/snapshots.js';
+import { takeMissed } from './catching-up.js';
 import { giveUpLog, stopNode } from './failing.js';
-import { takeLent } from './row-transfer.js';
 import {
   oldLogOf,
   refuseOlderCopy,
@@ -22,8 +23,7 @@ import {
   survey,
 } from './old-logs.js';
 import { recoverFrom } from './recovering.js';
-import { beginSnapshot, snapshotAtEnd, snapshotIfDue } from '../compaction/snapshots.js';
-import { singlesOf } from '../../../../lib/multicasts/deliveries.js';
+import { takeLent } from './row-transfer.js';
 
 /** A state that comes in is synced after this many bytes, so that it does not fill the memory. */
 const incomingBytesMax = 32 * 1024 * 1024;

@@ -3,28 +3,28 @@
  * removes them once they are obsolete (rule P6). A log's *history* identifies the run of the group that wrote it, and
  * its *generation* grows when the group recovers from disk.
  */
+import { must } from '../../../../lib/assert.js';
+import { isSameLog } from '../../../../lib/durable/bootstrap.js';
 import { compareOrigins, isRestored } from '../../../../lib/durable/choosing.js';
 import { advance, Cursor, foundAt } from '../../../../lib/durable/cursor.js';
-import { isSameLog } from '../../../../lib/durable/bootstrap.js';
 import { type LogRecord, readRecord } from '../../../../lib/durable/records.js';
 import type { GroupItem } from '../../../../lib/events.js';
 import type { DomainId } from '../../../../lib/ids.js';
-import { must } from '../../../../lib/assert.js';
 import { Malformed } from '../../../../lib/wire/bytes.js';
 import type { StateCopy, HistoryId } from '../../../../lib/wire/durable-messages.js';
+import { failedSwitchAt, switchIn } from '../../../storage/codec/version-marks.js';
+import { DiskFailed } from '../../../storage/disk/disk-failed.js';
 import { codeOf, lossRemedy } from '../../../storage/disk/failures.js';
 import type { LogFile } from '../../../storage/disk/log-file.js';
+import { isDamage } from '../../../storage/store/volumes/directory.js';
 import { tell } from '../../host/host.js';
 import type { LocalMember } from '../../host/local-member.js';
+import { switchesIn, versionAt } from '../../host/wal/log-versions.js';
 import type { WriteAheadLog, OldLog } from '../../host/wal/write-ahead-log.js';
-import { isDamage } from '../../../storage/store/volumes/directory.js';
-import { DiskFailed } from '../../../storage/disk/disk-failed.js';
+import { lackAt, runnable } from '../versions/switching.js';
 import { deletionOf, isDeadLog, sweepLogs } from './dead-logs.js';
 import { refuseLog, stopNode } from './failing.js';
 import { scanForLogs } from './scans.js';
-import { failedSwitchAt, switchIn } from '../../../storage/codec/version-marks.js';
-import { switchesIn, versionAt } from '../../host/wal/log-versions.js';
-import { lackAt, runnable } from '../versions/switching.js';
 
 /** A log that is more generations behind has missed a restore, which sets the generation from the wall clock (P13). */
 const generationsBehindMax = 100;

@@ -5,11 +5,11 @@
 import { readRecord } from '../../../../lib/durable/records.js';
 import { isPage } from '../../../storage/codec/page-mark.js';
 import { SnapshotDecoder } from '../../../storage/codec/snapshot.js';
+import type { DiskFailed } from '../../../storage/disk/disk-failed.js';
 import type { LogFile } from '../../../storage/disk/log-file.js';
-import type { Host } from '../../host/host.js';
 import type { Stores } from '../../../storage/store/keeping/stores.js';
 import { isDamage } from '../../../storage/store/volumes/directory.js';
-import type { DiskFailed } from '../../../storage/disk/disk-failed.js';
+import type { Host } from '../../host/host.js';
 import { firstBlock } from '../transfer/head.js';
 
 /** States, the newest first. Their volumes (on-disk tables) are open, and pinned until `release`. */

@@ -5,11 +5,11 @@
  */
 import { isSettled } from '../../../../lib/member-phase.js';
 import { mayBeEqual, type Path, type Print, printAt, printsOf } from '../../../storage/codec/fingerprint.js';
+import { firstMismatch, Results } from '../../queues/results.js';
 import type { LocalMember } from '../../host/local-member.js';
 import type { OpenLog } from '../../host/wal/write-ahead-log.js';
-import { firstMismatch, Results } from '../../queues/results.js';
-import { handOver, takeBack } from '../repairing/mutation-guard.js';
 import { allowancesOf, basisOf, comparedIn, hintsOf, isOpaque, placeOf } from '../comparing/recording.js';
+import { handOver, takeBack } from '../repairing/mutation-guard.js';
 
 /** A line of JSON in such a record. The fingerprints are those at the position `to`. */
 type Line = readonly [from: number, to: number, cells: readonly number[], prints: [Path, number][], basis?: number];

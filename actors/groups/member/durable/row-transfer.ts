@@ -13,13 +13,13 @@ import { decode } from '../../../storage/codec/decoder.js';
 import { encode } from '../../../storage/codec/encoder.js';
 import { refusalOf, type SnapshotEncoder, stateEncoder } from '../../../storage/codec/snapshot.js';
 import { noRefs } from '../../../storage/codec/wire-format.js';
-import type { LocalMember } from '../../host/local-member.js';
-import { tell } from '../../host/host.js';
-import type { WriteAheadLog } from '../../host/wal/write-ahead-log.js';
-import type { Descent, RowLoan, RowTransfers } from '../../../storage/store/row-transfers.js';
 import { copyWith, tabletsIn, totalOf } from '../../../storage/store/keeping/stored-state.js';
-import { behind, withHeads } from '../transfer/head.js';
+import type { Descent, RowLoan, RowTransfers } from '../../../storage/store/row-transfers.js';
+import { tell } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
+import type { WriteAheadLog } from '../../host/wal/write-ahead-log.js';
 import { refusing, startInstead } from '../transfer/donor.js';
+import { behind, withHeads } from '../transfer/head.js';
 import { addState } from '../compaction/snapshots.js';
 
 /** No state begins with these bytes: see transfer/head.ts. */

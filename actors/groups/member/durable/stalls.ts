@@ -9,9 +9,9 @@
  */
 import type { NodeId } from '../../../../lib/ids.js';
 import { hasState, isCurrent, isDiscarding, isGone, isJoined, isLeaving } from '../../../../lib/member-phase.js';
-import { DiskWatch, type OpenCall } from '../../host/wal/disk-watch.js';
 import { tell, type Host } from '../../host/host.js';
 import type { LocalMember } from '../../host/local-member.js';
+import { DiskWatch, type OpenCall } from '../../host/wal/disk-watch.js';
 import type { WriteAheadLog } from '../../host/wal/write-ahead-log.js';
 import { giveUpLog, othersOf } from './failing.js';
 

@@ -6,20 +6,20 @@ import type { GroupItem } from '../../../../lib/events.js';
 import { hasState } from '../../../../lib/member-phase.js';
 import { eachOf } from '../../../../lib/multicasts/deliveries.js';
 import { summaryOf } from '../../../storage/codec/thrown.js';
-import { isPromise } from '../../host/callbacks/calls.js';
-import { hasPending, noteBreak } from '../../host/replica/system-state.js';
-import type { FormerState } from '../../host/member-parts/life.js';
-import type { LocalMember } from '../../host/local-member.js';
-import type { Replica } from '../../host/replica/replica.js';
 import type { Undelivered } from '../../queues/mailbox.js';
-import { noteBegunAnew } from '../answering/flushes.js';
-import { applyMessage } from '../calling/replaying.js';
-import { initialState } from '../calling/initial-state.js';
-import { installState } from '../../host/member-phase.js';
-import { tryState } from '../transfer/donor.js';
-import { adoptVersion } from '../versions/switching.js';
-import { rollBackCall } from '../calling/outcome.js';
+import { isPromise } from '../../host/callbacks/calls.js';
+import type { LocalMember } from '../../host/local-member.js';
 import { isEmpty } from '../../host/member-parts/behavior.js';
+import type { FormerState } from '../../host/member-parts/life.js';
+import { installState } from '../../host/member-phase.js';
+import type { Replica } from '../../host/replica/replica.js';
+import { hasPending, noteBreak } from '../../host/replica/system-state.js';
+import { adoptVersion } from '../versions/switching.js';
+import { noteBegunAnew } from '../answering/flushes.js';
+import { initialState } from '../calling/initial-state.js';
+import { rollBackCall } from '../calling/outcome.js';
+import { applyMessage } from '../calling/replaying.js';
+import { tryState } from '../transfer/donor.js';
 
 /**
  * Gives the bootstrapper of a group its state. By default that is the initial state. In these cases it is the state

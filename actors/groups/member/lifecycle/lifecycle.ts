@@ -9,22 +9,22 @@
 import { assertNever } from '../../../../lib/assert.js';
 import { faultOf, isCurrent, isSending, type MemberEffect, type MemberEvent } from '../../../../lib/member-phase.js';
 import { coreOf } from '../../../../lib/state/node.js';
-import type { LocalMember } from '../../host/local-member.js';
-import { tell } from '../../host/host.js';
-import { Replica } from '../../host/replica/replica.js';
-import type { NactParent } from '../../host/nact/nact-internals.js';
-import { emitStatus } from '../../host/member-parts/observables.js';
-import { endHolding, returnRequests } from '../../messages/backpressure.js';
-import { closeUnsent, failRest, failUnconfirmed } from '../../queues/receipts.js';
 import { NotAMember } from '../../errors/errors.js';
-import { carryAcrossJoin, giveUp } from './unsent-multicasts.js';
-import { failHeldReads } from '../answering/held-reads.js';
+import { closeUnsent, failRest, failUnconfirmed } from '../../queues/receipts.js';
+import { tell } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
+import { emitStatus } from '../../host/member-parts/observables.js';
+import { noteReplica, step } from '../../host/member-phase.js';
+import type { NactParent } from '../../host/nact/nact-internals.js';
+import { Replica } from '../../host/replica/replica.js';
+import { endHolding, returnRequests } from '../../messages/backpressure.js';
 import { warnOfLost } from '../composing/draining.js';
 import { endFlushes, endToldFlushes } from '../answering/flushes.js';
+import { failHeldReads } from '../answering/held-reads.js';
+import { failHeldOutput } from '../answering/output-commit.js';
 import { abandonComponent, sendHeld } from '../merging/holding.js';
 import { abandonState, endTransfers } from '../transfer/joiner.js';
-import { noteReplica, step } from '../../host/member-phase.js';
-import { failHeldOutput } from '../answering/output-commit.js';
+import { carryAcrossJoin, giveUp } from './unsent-multicasts.js';
 
 /** Feeds an event to the member's state machine, and carries out the effects. */
 export function advance(member: LocalMember, event: MemberEvent): void {

@@ -7,12 +7,12 @@
  */
 import { hasState, isCurrent } from '../../../../lib/member-phase.js';
 import type { LocalMember } from '../../host/local-member.js';
-import type { Merging } from '../../host/replica/merging.js';
 import { emitStatus } from '../../host/member-parts/observables.js';
+import type { Merging } from '../../host/replica/merging.js';
 import { ancestryOf } from '../merging/ancestry.js';
+import { contains } from '../merging/contents.js';
 import { traceAt } from '../merging/tracing.js';
 import { advance } from './lifecycle.js';
-import { contains } from '../merging/contents.js';
 
 /** A member waits one `timeout` for an older member of its component to send the state, plus one per so many chunks. */
 const chunksPerTimeout = 64;

@@ -16,19 +16,19 @@
  */
 import { hasState } from '../../../../lib/member-phase.js';
 import { summaryOf } from '../../../storage/codec/thrown.js';
+import type { Taken } from '../../queues/mailbox.js';
 import { isPromise } from '../../host/callbacks/calls.js';
 import type { LocalMember } from '../../host/local-member.js';
+import { installState } from '../../host/member-phase.js';
 import type { NactActor, NactRef } from '../../host/nact/nact-internals.js';
-import { memberOf } from '../../host/registry.js';
 import { purgesFirst } from '../../host/node-parts/shard-route.js';
+import { memberOf } from '../../host/registry.js';
 import { waitingMessages } from '../../messages/payload.js';
-import type { Taken } from '../../queues/mailbox.js';
+import { adoptVersion } from '../versions/switching.js';
 import { cancelAll } from '../composing/effects.js';
 import { faultLine, items, kindCharsMax } from '../calling/fault-log.js';
 import { initialState } from '../calling/initial-state.js';
 import { beginLeave, beginRejoin } from './lifecycle.js';
-import { installState } from '../../host/member-phase.js';
-import { adoptVersion } from '../versions/switching.js';
 
 /** Called when a user's function threw at an item. Resolves when the supervisor's decision is carried out. */
 export async function faulted(member: LocalMember, item: Taken, message: unknown, error: unknown): Promise<void> {

@@ -14,9 +14,6 @@ import type { GroupItem, NodeEvent } from '../../../../lib/events.js';
 import type { NodeId } from '../../../../lib/ids.js';
 import { isGone, isLeaving } from '../../../../lib/member-phase.js';
 import { summaryOf } from '../../../storage/codec/thrown.js';
-import type { LocalMember } from '../../host/local-member.js';
-import type { Waiter } from '../../host/member-parts/reads.js';
-import { renewed } from '../../messages/payload.js';
 import {
   classOf,
   closeAll,
@@ -28,9 +25,12 @@ import {
   renumber,
 } from '../../queues/receipts.js';
 import { endRequest } from '../../queues/requests.js';
+import type { LocalMember } from '../../host/local-member.js';
+import type { Waiter } from '../../host/member-parts/reads.js';
+import type { Merging } from '../../host/replica/merging.js';
+import { renewed } from '../../messages/payload.js';
 import { noteDrop, noteLoss } from '../answering/flushes.js';
 import { stopWaiting } from '../merging/holding.js';
-import type { Merging } from '../../host/replica/merging.js';
 
 const resendRemedy = 'Read the state, and send again what it lacks';
 

@@ -5,11 +5,11 @@
  */
 import type { Delivery, ViewInfo } from '../../../../lib/events.js';
 import { missingMax } from '../../../../lib/limits.js';
+import { NotDecodable } from '../../errors/errors.js';
 import type { LocalMember } from '../../host/local-member.js';
 import { Ancestry, type MergedContents } from '../../host/replica/merging.js';
-import { NotDecodable } from '../../errors/errors.js';
-import { traceAt } from './tracing.js';
 import { keyOf, raise, shorten, unite } from './contents.js';
+import { traceAt } from './tracing.js';
 
 /** The ancestry of the member's present state. */
 export function ancestryOf({ replica }: LocalMember): Ancestry {

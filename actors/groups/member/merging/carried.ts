@@ -4,21 +4,21 @@
  */
 import { carriedBytesMax } from '../../../../lib/limits.js';
 import { hasState, isGone } from '../../../../lib/member-phase.js';
+import { decode } from '../../../storage/codec/decoder.js';
+import { encode } from '../../../storage/codec/encoder.js';
 import { bodyOf, internal, kindCarried } from '../../../storage/codec/internal.js';
 import { SnapshotDecoder, snapshotEncoder, stateEncoder } from '../../../storage/codec/snapshot.js';
 import { summaryOf } from '../../../storage/codec/thrown.js';
-import type { LocalMember } from '../../host/local-member.js';
+import { noRefs } from '../../../storage/codec/wire-format.js';
+import { NotDecodable } from '../../errors/errors.js';
 import { recordMerging } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 import type { CarriedState, Merging } from '../../host/replica/merging.js';
 import { nextRound, type Scheduler } from '../../host/runtime/run-loop.js';
-import { NotDecodable } from '../../errors/errors.js';
-import { asContents, asNames, finalContents } from './ancestry.js';
-import { decode } from '../../../storage/codec/decoder.js';
-import { encode } from '../../../storage/codec/encoder.js';
-import { noRefs } from '../../../storage/codec/wire-format.js';
-import { traceAt } from './tracing.js';
-import { contains } from './contents.js';
 import { noteLoss } from '../answering/flushes.js';
+import { asContents, asNames, finalContents } from './ancestry.js';
+import { contains } from './contents.js';
+import { traceAt } from './tracing.js';
 
 /** Keeps the state of a member whose membership has ended. Never rejects: the log says if the state cannot be kept. */
 export async function carryState(member: LocalMember, merging: Merging): Promise<void> {

@@ -2,10 +2,10 @@
  * After a partition, a member buffers its component's states and its own new multicasts until it is back in the group.
  * This file sends them, or reports their loss if the member ends first (X9).
  */
-import type { LocalMember } from '../../host/local-member.js';
-import { tell } from '../../host/host.js';
-import type { Merging } from '../../host/replica/merging.js';
 import { failRest } from '../../queues/receipts.js';
+import { tell } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
+import type { Merging } from '../../host/replica/merging.js';
 import { packCarried, reportLoss } from './carried.js';
 
 /** Sends the states that are left, and then everything that the member has held back. */

@@ -1,9 +1,9 @@
 /** Checks the props `whenCut` and `merge`. */
 import { inspect } from 'node:util';
+import type { ReplicatedProps } from '../../types/props.js';
+import { InvalidOption } from '../../errors/errors.js';
 import type { Host } from '../../host/host.js';
 import { Merging } from '../../host/replica/merging.js';
-import { InvalidOption } from '../../errors/errors.js';
-import type { ReplicatedProps } from '../../types/props.js';
 
 /** The props that matter here. */
 type Given = Pick<ReplicatedProps<unknown, unknown>, 'whenCut' | 'merge' | 'order' | 'durable'>;

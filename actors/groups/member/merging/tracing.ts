@@ -1,7 +1,7 @@
 /** Writes the records of the protocol trace from which the trace checker works out what has gone into a state. */
 import type { ViewInfo } from '../../../../lib/events.js';
-import type { LocalMember } from '../../host/local-member.js';
 import { recordMerging } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
 
 /** What a member does with a state that it has carried over from a partition. */
 type CarryAction = { readonly c: string } & (

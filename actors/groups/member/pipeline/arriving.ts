@@ -1,15 +1,15 @@
 /** The steps by which an item from the core (the protocol in lib/) enters a member's mailbox. See pipeline.ts. */
 import { assertNever } from '../../../../lib/assert.js';
 import type { GroupItem } from '../../../../lib/events.js';
-import { type LocalMember, schedule } from '../../host/local-member.js';
 import type { Undelivered } from '../../queues/mailbox.js';
 import { noteAccepted } from '../../queues/receipts.js';
-import { advance } from '../lifecycle/lifecycle.js';
+import { type LocalMember, schedule } from '../../host/local-member.js';
 import { takeRequest } from '../../messages/admission.js';
-import { continueSnapshot, endSnapshot } from '../transfer/donor.js';
 import { takeOutOfBand } from '../comparing/rounds.js';
-import { noteQuickDisk, tryOwnDisk } from '../durable/stalls.js';
+import { continueSnapshot, endSnapshot } from '../transfer/donor.js';
+import { advance } from '../lifecycle/lifecycle.js';
 import { takeRelief } from '../lifecycle/slow-members.js';
+import { noteQuickDisk, tryOwnDisk } from '../durable/stalls.js';
 import { applyEvent } from './events.js';
 import { noteMessagesOfUsers } from './first-write.js';
 

@@ -7,14 +7,14 @@
  */
 import type { RequestId } from '../../../../lib/events.js';
 import { isGone } from '../../../../lib/member-phase.js';
-import { type LocalMember, schedule } from '../../host/local-member.js';
-import type { Item } from '../../queues/mailbox.js';
-import { ownerOfGroup } from '../../../../lib/shard-names.js';
-import type { Budget } from '../../host/runtime/run-loop.js';
-import { takeBack } from '../repairing/mutation-guard.js';
-import { awaitsFlush } from '../compaction/checkpoints.js';
 import { linkIsFull } from '../../../../lib/p2p/sending.js';
+import { ownerOfGroup } from '../../../../lib/shard-names.js';
+import type { Item } from '../../queues/mailbox.js';
+import { type LocalMember, schedule } from '../../host/local-member.js';
+import type { Budget } from '../../host/runtime/run-loop.js';
 import { rollBackCall } from '../calling/outcome.js';
+import { awaitsFlush } from '../compaction/checkpoints.js';
+import { takeBack } from '../repairing/mutation-guard.js';
 import { applyItem, finishBatch } from './pipeline.js';
 import { applyRun, isRun } from './runs.js';
 

@@ -1,23 +1,23 @@
 /** The steps by which a multicast reaches the user's function and takes effect. pipeline.ts has their order. */
 import type { Delivery } from '../../../../lib/events.js';
 import { kindClose, kindOf } from '../../../storage/codec/internal.js';
+import type { Context } from '../../types/context.js';
+import type { Member as ViewMember } from '../../types/views.js';
+import { classOf, noteDelivered } from '../../queues/receipts.js';
 import { call } from '../../host/callbacks/calls.js';
 import type { LocalMember } from '../../host/local-member.js';
 import { deliveryEvent } from '../../host/member-parts/observables.js';
 import { isInternal, traceContextOf } from '../../messages/payload.js';
+import { memberMaker } from '../../messages/references.js';
 import { noteUnreplied } from '../../messages/unanswered.js';
-import { classOf, noteDelivered } from '../../queues/receipts.js';
+import { hintBytesMax } from '../comparing/recording.js';
+import { answerBatch, isIndirect } from '../composing/receiving.js';
+import { contextOf } from '../calling/context.js';
+import { commitCall } from '../calling/outcome.js';
+import { stateWithout } from '../calling/undefined-result.js';
+import { noteMulticast } from '../merging/ancestry.js';
 import { noteApplied } from '../repairing/digests.js';
 import { noteFifoApplied } from '../repairing/omissions.js';
-import { answerBatch, isIndirect } from '../composing/receiving.js';
-import { noteMulticast } from '../merging/ancestry.js';
-import { memberMaker } from '../../messages/references.js';
-import type { Context } from '../../types/context.js';
-import type { Member as ViewMember } from '../../types/views.js';
-import { contextOf } from '../calling/context.js';
-import { stateWithout } from '../calling/undefined-result.js';
-import { hintBytesMax } from '../comparing/recording.js';
-import { commitCall } from '../calling/outcome.js';
 
 /** True for a client's retransmission of a request that the group has applied. The core resends the reply. */
 export function isRepetition(item: Delivery): boolean {

@@ -4,10 +4,10 @@ import { isDiscarding } from '../../../../lib/member-phase.js';
 import { isPromise, call } from '../../host/callbacks/calls.js';
 import type { LocalMember } from '../../host/local-member.js';
 import { noteOf } from '../../host/registry.js';
-import { lendToDirect } from '../repairing/mutation-guard.js';
 import { memberMaker } from '../../messages/references.js';
 import { contextOf, directOf } from '../calling/context.js';
 import { commitCall } from '../calling/outcome.js';
+import { lendToDirect } from '../repairing/mutation-guard.js';
 import { failIfRejected, failItem, leaveOutUnreadable } from './failing.js';
 
 type Direct = Extract<GroupItem, { kind: 'direct' }>;

@@ -1,9 +1,9 @@
 /** The steps of a `dispatch` to a member, up to messages/sending.ts. pipeline.ts has their order. */
-import type { LocalMember } from '../../host/local-member.js';
-import { noteDrop } from '../answering/flushes.js';
-import { holdMessage } from '../../messages/backpressure.js';
 import { Nobody } from 'nact';
+import type { LocalMember } from '../../host/local-member.js';
+import { holdMessage } from '../../messages/backpressure.js';
 import { send } from '../../messages/sending.js';
+import { noteDrop } from '../answering/flushes.js';
 
 /** Multicasts the message in the group's order, and remembers who has sent it, for `ctx.sender`. */
 export function sendDispatch(member: LocalMember, message: unknown, sender: unknown): void {

@@ -5,12 +5,12 @@
 import type { Deliveries } from '../../../../lib/events.js';
 import { hasState, isCurrent } from '../../../../lib/member-phase.js';
 import { eachOf } from '../../../../lib/multicasts/deliveries.js';
-import { hasPending } from '../../host/replica/system-state.js';
-import type { LocalMember } from '../../host/local-member.js';
 import { tell } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
+import { isEmpty } from '../../host/member-parts/behavior.js';
+import { hasPending } from '../../host/replica/system-state.js';
 import { isInternal } from '../../messages/payload.js';
 import { isIndirect } from '../composing/receiving.js';
-import { isEmpty } from '../../host/member-parts/behavior.js';
 
 /**
  * True if the core knows of no write yet, and this member's writes count. Mergeable and transient states do not count:

@@ -2,22 +2,22 @@
  * Calls the user's `merge` after a partition has healed. A *carried* state is the last state of one component of the
  * partition, which a member has brought back to the group.
  */
+import { must } from '../../../../lib/assert.js';
 import type { Delivery } from '../../../../lib/events.js';
 import { isGone } from '../../../../lib/member-phase.js';
 import { summaryOf } from '../../../storage/codec/thrown.js';
 import { call } from '../../host/callbacks/calls.js';
 import type { LocalMember } from '../../host/local-member.js';
+import { installState } from '../../host/member-phase.js';
 import type { CarriedState, Merging } from '../../host/replica/merging.js';
 import { contextOf } from '../calling/context.js';
-import { markApplied } from './delivering.js';
-import { installState } from '../../host/member-phase.js';
+import { commitCall } from '../calling/outcome.js';
 import { ancestryOf, noteMerged } from '../merging/ancestry.js';
 import { reportLoss, stateOf, unpackCarried } from '../merging/carried.js';
-import { offerInTurn, dropContained } from '../lifecycle/offering.js';
-import { must } from '../../../../lib/assert.js';
-import { traceAt } from '../merging/tracing.js';
 import { contains } from '../merging/contents.js';
-import { commitCall } from '../calling/outcome.js';
+import { traceAt } from '../merging/tracing.js';
+import { offerInTurn, dropContained } from '../lifecycle/offering.js';
+import { markApplied } from './delivering.js';
 
 /**
  * Merges each state of a multicast that the group's state does not contain. Rejects with the first error, after it has

@@ -39,25 +39,25 @@
  */
 import type { Delivery, GroupItem } from '../../../../lib/events.js';
 import { isCurrent, isDiscarding, isGone } from '../../../../lib/member-phase.js';
-import { isPromise, isRepeating, warnIfRepeated } from '../../host/callbacks/calls.js';
-import { type LocalMember, schedule } from '../../host/local-member.js';
+import { consumeQuietly } from '../../../../lib/node/group-events.js';
+import { GroupFull, GroupWedged } from '../../errors/errors.js';
 import type { Taken } from '../../queues/mailbox.js';
+import { isPromise, isRepeating, warnIfRepeated } from '../../host/callbacks/calls.js';
+import { tell } from '../../host/host.js';
+import { type LocalMember, schedule } from '../../host/local-member.js';
+import { hasPending } from '../../host/replica/system-state.js';
+import { admitHeld, mustWait } from '../../messages/backpressure.js';
+import { requestRound } from '../comparing/rounds.js';
 import { keepTime } from '../composing/alarm.js';
 import { noMessage } from '../composing/receiving.js';
 import { relay } from '../composing/relay.js';
-import { messageIn } from '../calling/replaying.js';
-import { GroupFull, GroupWedged } from '../../errors/errors.js';
-import { consumeQuietly } from '../../../../lib/node/group-events.js';
-import { hasPending } from '../../host/replica/system-state.js';
-import { tell } from '../../host/host.js';
-import { admitHeld, mustWait } from '../../messages/backpressure.js';
-import { handOver } from '../repairing/mutation-guard.js';
 import { answerReads } from '../answering/reads.js';
+import { messageIn } from '../calling/replaying.js';
 import { watchState } from '../transfer/state-checks.js';
 import { reviewCheckpoints } from '../compaction/checkpoints.js';
+import { handOver } from '../repairing/mutation-guard.js';
 import { logAndPut } from '../durable/logging.js';
 import { logResults } from '../durable/replay-check.js';
-import { requestRound } from '../comparing/rounds.js';
 import { isForActor, noteArrival, serveAtOnce } from './arriving.js';
 import {
   callFunction,
@@ -72,8 +72,8 @@ import { applyDirect } from './direct-messages.js';
 import { holdDispatch, noteDropped, sendDispatch } from './dispatching.js';
 import { applyEvent } from './events.js';
 import { failIfRejected, failItem, leaveOutUnreadable } from './failing.js';
-import { applyProtocolMessage, isProtocolMessage } from './protocol-messages.js';
 import { tellOfWrites } from './first-write.js';
+import { applyProtocolMessage, isProtocolMessage } from './protocol-messages.js';
 
 /**
  * nact's `dispatch` to a member. It returns nothing, so the caller cannot learn that a message was dropped because the

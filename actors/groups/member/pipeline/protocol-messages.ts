@@ -14,20 +14,20 @@ import {
   kindVersions,
 } from '../../../storage/codec/internal.js';
 import { summaryOf } from '../../../storage/codec/thrown.js';
+import { GroupRefused } from '../../errors/errors.js';
 import type { LocalMember } from '../../host/local-member.js';
 import { noteOf } from '../../host/registry.js';
 import { isInternal } from '../../messages/payload.js';
-import { takeDigest, takeRepair } from '../repairing/digests.js';
-import { noteLeftOut, takeVerdicts } from '../repairing/omissions.js';
+import { rolloutOf } from '../versions/rollout.js';
+import { applySwitch, isSwitch, noteFailedUpgrade } from '../versions/switching.js';
 import { answerBatch, isIndirect } from '../composing/receiving.js';
 import { markerApplied } from '../composing/relay.js';
 import { applyInternal } from '../calling/replaying.js';
-import { beginLeave } from '../lifecycle/lifecycle.js';
-import { noteThrown } from '../durable/recovering.js';
-import { GroupRefused } from '../../errors/errors.js';
 import { snapshotSoon } from '../compaction/snapshots.js';
-import { rolloutOf } from '../versions/rollout.js';
-import { applySwitch, isSwitch, noteFailedUpgrade } from '../versions/switching.js';
+import { beginLeave } from '../lifecycle/lifecycle.js';
+import { takeDigest, takeRepair } from '../repairing/digests.js';
+import { noteLeftOut, takeVerdicts } from '../repairing/omissions.js';
+import { noteThrown } from '../durable/recovering.js';
 import { markApplied } from './delivering.js';
 import { failIfRejected } from './failing.js';
 import { takeCarried } from './merges.js';

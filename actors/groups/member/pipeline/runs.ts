@@ -8,12 +8,12 @@
  */
 import type { Deliveries } from '../../../../lib/events.js';
 import { isDiscarding } from '../../../../lib/member-phase.js';
+import { isShared } from '../../../storage/codec/pool.js';
 import { Marker } from '../../../storage/codec/wire-format.js';
+import type { Member as ViewMember } from '../../types/views.js';
 import { callTrusted, isPromise } from '../../host/callbacks/calls.js';
 import type { LocalMember } from '../../host/local-member.js';
-import { isShared } from '../../../storage/codec/pool.js';
 import { decodePayload } from '../../messages/payload.js';
-import type { Member as ViewMember } from '../../types/views.js';
 import { contextOf } from '../calling/context.js';
 import { finishDelivery, finishLater } from './delivering.js';
 import { failItem, failIfRejected, leaveOutUnreadable } from './failing.js';

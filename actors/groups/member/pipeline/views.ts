@@ -4,29 +4,29 @@
  */
 import type { GroupItem, ViewInfo } from '../../../../lib/events.js';
 import { hasState, isCurrent, isDiscarding } from '../../../../lib/member-phase.js';
-import { openTable } from '../../../storage/codec/structures.js';
-import { isPromise, call } from '../../host/callbacks/calls.js';
-import type { LocalMember } from '../../host/local-member.js';
-import { clearOmissions } from '../../host/replica/replica.js';
-import { emitView } from '../../host/member-parts/observables.js';
-import { endDigestsOf, withSystemState, traceDigest } from '../repairing/digests.js';
-import { endVerdictsOf, noteViewApplied } from '../repairing/omissions.js';
-import { noteBack } from '../answering/flushes.js';
-import { installState } from '../../host/member-phase.js';
-import { giveStates } from '../durable/catching-up.js';
-import { noteView } from '../merging/ancestry.js';
-import { followView } from '../versions/rollout.js';
-import { beginRounds } from '../comparing/rounds.js';
-import { memberMaker } from '../../messages/references.js';
-import { contextOf } from '../calling/context.js';
 import { digestWith } from '../../../storage/codec/digest.js';
 import { sizeOf } from '../../../storage/codec/snapshot.js';
+import { openTable } from '../../../storage/codec/structures.js';
 import { copyWith, isStored } from '../../../storage/store/keeping/stored-state.js';
+import { isPromise, call } from '../../host/callbacks/calls.js';
+import type { LocalMember } from '../../host/local-member.js';
+import { emitView } from '../../host/member-parts/observables.js';
+import { installState } from '../../host/member-phase.js';
+import { clearOmissions } from '../../host/replica/replica.js';
+import { memberMaker } from '../../messages/references.js';
+import { followView } from '../versions/rollout.js';
+import { beginRounds } from '../comparing/rounds.js';
 import { enterView } from '../composing/effects.js';
-import { viewOf } from '../calling/views.js';
-import { offerInTurn } from '../lifecycle/offering.js';
 import { holdText, isHeld } from '../composing/hold.js';
+import { noteBack } from '../answering/flushes.js';
+import { contextOf } from '../calling/context.js';
 import { commitCall } from '../calling/outcome.js';
+import { viewOf } from '../calling/views.js';
+import { noteView } from '../merging/ancestry.js';
+import { offerInTurn } from '../lifecycle/offering.js';
+import { endDigestsOf, withSystemState, traceDigest } from '../repairing/digests.js';
+import { endVerdictsOf, noteViewApplied } from '../repairing/omissions.js';
+import { giveStates } from '../durable/catching-up.js';
 
 /** Takes the next view of the group. Returns a promise if the next item has to wait. */
 export function applyView(member: LocalMember, item: GroupItem & { kind: 'view' }): Promise<void> | undefined {

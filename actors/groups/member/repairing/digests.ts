@@ -12,6 +12,7 @@
  * is not in the next view does not count, because that member may have seen another order.
  */
 import type { Delivery, ViewInfo } from '../../../../lib/events.js';
+import { nameOf } from '../../../../lib/ids.js';
 import { digestChecksMax, digestLengthMax } from '../../../../lib/limits.js';
 import { isCurrent, isJoined, isSettled } from '../../../../lib/member-phase.js';
 import { decode } from '../../../storage/codec/decoder.js';
@@ -19,20 +20,19 @@ import { digestWith } from '../../../storage/codec/digest.js';
 import { encode } from '../../../storage/codec/encoder.js';
 import { bodyOf, kindDigest } from '../../../storage/codec/internal.js';
 import { sizeOf } from '../../../storage/codec/snapshot.js';
-import { noRefs } from '../../../storage/codec/wire-format.js';
 import { summaryOf } from '../../../storage/codec/thrown.js';
-import { outlineOf } from '../../host/replica/system-state.js';
-import type { Digests } from '../../host/member-parts/props.js';
-import type { LocalMember } from '../../host/local-member.js';
-import { sendInternal } from '../../messages/sending.js';
+import { noRefs } from '../../../storage/codec/wire-format.js';
 import { GroupFull, NotDecodable } from '../../errors/errors.js';
-import { diverged } from './diverged.js';
-import { dropGone, includesName, missingFrom, openPoll, resultOf, say } from './polls.js';
-import { nameOf } from '../../../../lib/ids.js';
-import { setLosingAside } from '../transfer/set-aside.js';
+import type { LocalMember } from '../../host/local-member.js';
+import type { Digests } from '../../host/member-parts/props.js';
+import type { MemberPoll } from '../../host/replica/replica.js';
+import { outlineOf } from '../../host/replica/system-state.js';
+import { sendInternal } from '../../messages/sending.js';
 import { printOfWhole } from '../comparing/full-fingerprint.js';
 import { basisOf } from '../comparing/recording.js';
-import type { MemberPoll } from '../../host/replica/replica.js';
+import { setLosingAside } from '../transfer/set-aside.js';
+import { diverged } from './diverged.js';
+import { dropGone, includesName, missingFrom, openPoll, resultOf, say } from './polls.js';
 
 /**
  * A larger state gets a digest only if the user gives a `digest` function. The default digest would hold up the node

@@ -33,8 +33,8 @@ import {
   sizeOf,
 } from '../../../storage/codec/contents.js';
 import { isPromise } from '../../host/callbacks/calls.js';
-import type { MutationGuard } from '../../host/member-parts/reads.js';
 import type { LocalMember } from '../../host/local-member.js';
+import type { MutationGuard } from '../../host/member-parts/reads.js';
 import { noteOf } from '../../host/registry.js';
 import { hasTablets } from '../compaction/capturing.js';
 import { beginRejoin } from '../lifecycle/lifecycle.js';

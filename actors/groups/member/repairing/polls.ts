@@ -4,8 +4,8 @@
  * result.
  */
 import type { MemberInfo, ViewInfo } from '../../../../lib/events.js';
-import type { MemberPoll } from '../../host/replica/replica.js';
 import { nameOf } from '../../../../lib/ids.js';
+import type { MemberPoll } from '../../host/replica/replica.js';
 
 /** Identifies a member among all that the group ever had. */
 function keyOf({ id, joined }: Pick<MemberInfo, 'id' | 'joined'>): string {

@@ -26,14 +26,14 @@ import {
   stateEncoder,
 } from '../../../storage/codec/snapshot.js';
 import { summaryOf } from '../../../storage/codec/thrown.js';
-import type { LocalMember } from '../../host/local-member.js';
 import { tell } from '../../host/host.js';
+import type { LocalMember } from '../../host/local-member.js';
+import { purgesFirst } from '../../host/node-parts/shard-route.js';
 import { noteOf } from '../../host/registry.js';
 import { Budget, nextRound } from '../../host/runtime/run-loop.js';
-import { purgesFirst } from '../../host/node-parts/shard-route.js';
+import { withHeads } from './head.js';
 import { reportProgress } from './joiner.js';
 import { watchSnapshot } from './state-checks.js';
-import { withHeads } from './head.js';
 
 /** The log reports a copy for which the actor had to wait longer than this, in milliseconds. */
 const noticeMillis = 50;

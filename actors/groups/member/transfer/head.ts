@@ -7,19 +7,19 @@
  * The state's version and the system state (timers and unconfirmed sends) come in chunks before the one with the head:
  * see composing/system-pages.ts.
  */
-import type { SnapshotChunk, SnapshotEncoder } from '../../../storage/codec/snapshot.js';
-import { pagesOf } from '../composing/system-pages.js';
-import { traceSaved } from '../composing/tracing.js';
-import { packTable, unpackTable } from '../../../storage/codec/structures.js';
-import type { LocalMember } from '../../host/local-member.js';
-import { Ancestry } from '../../host/replica/merging.js';
-import { NotDecodable } from '../../errors/errors.js';
-import { asContents, asNames } from '../merging/ancestry.js';
+import { concat } from '../../../../lib/wire/bytes.js';
 import { decode } from '../../../storage/codec/decoder.js';
 import { encode } from '../../../storage/codec/encoder.js';
-import { noRefs } from '../../../storage/codec/wire-format.js';
+import type { SnapshotChunk, SnapshotEncoder } from '../../../storage/codec/snapshot.js';
+import { packTable, unpackTable } from '../../../storage/codec/structures.js';
 import { versionPage } from '../../../storage/codec/version-marks.js';
-import { concat } from '../../../../lib/wire/bytes.js';
+import { noRefs } from '../../../storage/codec/wire-format.js';
+import { NotDecodable } from '../../errors/errors.js';
+import type { LocalMember } from '../../host/local-member.js';
+import { Ancestry } from '../../host/replica/merging.js';
+import { pagesOf } from '../composing/system-pages.js';
+import { traceSaved } from '../composing/tracing.js';
+import { asContents, asNames } from '../merging/ancestry.js';
 
 const lengthBytes = 4;
 

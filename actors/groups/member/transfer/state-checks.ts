@@ -3,11 +3,11 @@
  * the oldest member encodes the state in the background, and throws the bytes away.
  */
 import { isSettled } from '../../../../lib/member-phase.js';
-import { type SnapshotEncoder, snapshotEncoder, stateEncoder } from '../../../storage/codec/snapshot.js';
 import { SnapshotWriter } from '../../../storage/codec/snapshot-writer.js';
+import { type SnapshotEncoder, snapshotEncoder, stateEncoder } from '../../../storage/codec/snapshot.js';
 import { messageOfThrown } from '../../../storage/codec/thrown.js';
-import type { LocalMember } from '../../host/local-member.js';
 import { BackgroundCheck } from '../../host/background-check.js';
+import type { LocalMember } from '../../host/local-member.js';
 
 /** The checks of one member's state. Kept in `member.extensions`. */
 class StateCheck {

@@ -12,10 +12,10 @@ import { encode } from '../../../storage/codec/encoder.js';
 import { kindSwitch, kindVersions } from '../../../storage/codec/internal.js';
 import { type Announcement, announcementIn } from '../../../storage/codec/version-marks.js';
 import { noRefs } from '../../../storage/codec/wire-format.js';
+import type { Versions } from '../../types/versions.js';
+import { GroupFull } from '../../errors/errors.js';
 import type { LocalMember } from '../../host/local-member.js';
 import { sendInternal } from '../../messages/sending.js';
-import { GroupFull } from '../../errors/errors.js';
-import type { Versions } from '../../types/versions.js';
 import { absencesOf, scriptsIn } from './absences.js';
 import { rehearse, runnable } from './switching.js';
 

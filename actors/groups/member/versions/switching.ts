@@ -3,12 +3,12 @@
  * of the order, the *switch* (rules U1 to U3). rollout.ts decides when.
  */
 import type { Delivery } from '../../../../lib/events.js';
-import { switchIn } from '../../../storage/codec/version-marks.js';
-import { summaryOf } from '../../../storage/codec/thrown.js';
-import { type LocalMember, schedule } from '../../host/local-member.js';
-import { lackOf } from '../../host/callbacks/versioning.js';
-import { GroupRefused } from '../../errors/errors.js';
 import { kindOf, kindSwitch } from '../../../storage/codec/internal.js';
+import { summaryOf } from '../../../storage/codec/thrown.js';
+import { switchIn } from '../../../storage/codec/version-marks.js';
+import { GroupRefused } from '../../errors/errors.js';
+import { lackOf } from '../../host/callbacks/versioning.js';
+import { type LocalMember, schedule } from '../../host/local-member.js';
 import { isInternal } from '../../messages/payload.js';
 
 /** A failed upgrade is tried again after so many milliseconds, since somebody may have mended the state. */
