@@ -23,15 +23,8 @@ import { KeyMeter } from './node/key-meter.js';
 import { offerActors, offerShards } from './node/operating.js';
 import { Reconciler } from './node/reconciling.js';
 import { query, Route } from './node/routes.js';
-import {
-  currentPlacement,
-  knownPlacement,
-  labelOf,
-  LocalShard,
-  partOf,
-  shardFor,
-  type Sharding,
-} from './node/sharding.js';
+import { LocalShard } from './node/local-shard.js';
+import { currentPlacement, knownPlacement, labelOf, partOf, shardFor, type Sharding } from './node/sharding.js';
 import { takeSlowCall, timed } from './node/slow-keys.js';
 import { shardedStatus } from './node/status.js';
 import { giveUp, handOver, untilReady } from './node/waiting.js';

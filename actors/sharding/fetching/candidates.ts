@@ -3,7 +3,8 @@ import { hasState } from '../../../lib/member-phase.js';
 import { oldSnapshots } from '../../groups/member/durable/old-snapshots.js';
 import { tabletsIn } from '../../storage/store/keeping/stored-state.js';
 import type { TabletData } from '../../storage/store/tablet-types.js';
-import { knownPlacement, type LocalShard, type Sharding } from '../node/sharding.js';
+import type { LocalShard } from '../node/local-shard.js';
+import { knownPlacement, type Sharding } from '../node/sharding.js';
 import type { ShardState } from '../shard/state.js';
 import { splitName } from './loan.js';
 

@@ -2,7 +2,8 @@
 import type { NodeId } from '../../../lib/ids.js';
 import { isLeaving, isSettled } from '../../../lib/member-phase.js';
 import { slotFor } from '../node/hurrying.js';
-import { currentPlacement, knownPlacement, type LocalShard, type Sharding } from '../node/sharding.js';
+import type { LocalShard } from '../node/local-shard.js';
+import { currentPlacement, knownPlacement, type Sharding } from '../node/sharding.js';
 import { isAssigned } from '../placement/state.js';
 import { isPresent } from './questions.js';
 

@@ -3,10 +3,10 @@ import { must } from '../../../lib/assert.js';
 import type { NodeId } from '../../../lib/ids.js';
 import { mayEnter } from '../../groups/host/callbacks/authorizing.js';
 import { descentOf, hasRowsToLend } from '../../groups/member/durable/row-transfer.js';
-import { historyOf, type LocalShard, type Sharding } from '../node/sharding.js';
+import type { LocalShard } from '../node/local-shard.js';
+import { historyOf, type Sharding } from '../node/sharding.js';
 import type { ShardState } from '../shard/state.js';
 import { Loan } from './loan.js';
-import { brakeOf } from './pace.js';
 import { answerAt, type Brake, isPresent, type Offer } from './questions.js';
 
 /** Answers a group's name with an offer; or with null if the asker should just join. A node has one loan of a group. */
@@ -21,7 +21,7 @@ export function lendRows(sharding: Sharding): void {
     const { id, name, address, metadata } = node;
     if (!hasRowsToLend(shard.member) || !mayEnter(host, { id, name, address, metadata }, group)) return null;
     if (typeof question !== 'string') {
-      shard.brake = brakeOf(shard.brake, question.millis, host.runtime.now());
+      shard.brake.request(question.millis, host.runtime.now());
       return null;
     }
     for (const [earlier, of] of loans) if (of === shard && earlier.borrower === from) earlier.close();

@@ -12,7 +12,7 @@ import { rowSize } from '../../storage/store/tablets/weights.js';
 import type { Change, Summary } from '../../storage/store/volume.js';
 import { emptySummary, isSameSummary, summaryOf } from '../../storage/store/volumes/summary.js';
 import { DiskFailed } from '../../storage/disk/disk-failed.js';
-import type { LocalShard } from '../node/sharding.js';
+import type { LocalShard } from '../node/local-shard.js';
 import type { ShardState } from '../shard/state.js';
 import { answerAt, type Batch, type LoanQuestion, type Offer } from './questions.js';
 

@@ -2,7 +2,6 @@
  * Says when a joiner lacks *little*. A *setback* is a slow round that has not halved the rest, or a join that was given up.
  * The first ones brake the group's commits, and later ones make the joiner less strict. Both have a limit.
  */
-import type { LocalShard } from '../node/sharding.js';
 
 /** So many bytes are little, however long they take. */
 const restBytes = 256 * 1024;
@@ -20,11 +19,23 @@ const joinMillisMin = 1000;
 /** A joiner renews its brake as rows arrive. So one that hangs or dies slows nobody for long. */
 const leaseMillis = { renewal: 500, whole: 2000 };
 
-/** A holder's brake after a joiner has asked for one. The strongest counts. */
-export function brakeOf(before: LocalShard['brake'], asked: number, now: number): LocalShard['brake'] {
-  const isKnown = stages.some(({ brake }) => brake === asked);
-  if (!isKnown || (now < before.until && asked < before.millis)) return before;
-  return { millis: asked, until: now + leaseMillis.whole };
+/** A holder's throttle on one group's commits. Joiners ask for it, and it expires like a lease unless they renew it. */
+export class CommitBrake {
+  #millis = 0;
+  #until = -Infinity;
+
+  /** The least duration of a round of commits that begins now, in milliseconds. Undefined if no throttle is in force. */
+  millisAt(now: number): number | undefined {
+    return now < this.#until ? this.#millis : undefined;
+  }
+
+  /** Takes a joiner's request. The strongest counts, and one that matches no stage is ignored. */
+  request(millis: number, now: number): void {
+    const isKnown = stages.some(({ brake }) => brake === millis);
+    if (!isKnown || (now < this.#until && millis < this.#millis)) return;
+    this.#millis = millis;
+    this.#until = now + leaseMillis.whole;
+  }
 }
 
 /** The pace of one fetch. */

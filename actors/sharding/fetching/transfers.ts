@@ -11,7 +11,8 @@ import { beginRejoin } from '../../groups/member/lifecycle/lifecycle.js';
 import type { Borrowing, Descent, RowLoan, RowTransfers } from '../../storage/store/row-transfers.js';
 import type { TabletData } from '../../storage/store/tablet-types.js';
 import { DiskFailed } from '../../storage/disk/disk-failed.js';
-import { knownPlacement, type LocalShard, type Sharding, until } from '../node/sharding.js';
+import type { LocalShard } from '../node/local-shard.js';
+import { knownPlacement, type Sharding, until } from '../node/sharding.js';
 import { activeHosts } from '../placement/state.js';
 import type { ShardState } from '../shard/state.js';
 import { donorsOf, needsRows } from './donors.js';
@@ -246,7 +247,7 @@ class Transfers implements RowTransfers {
     const { sharding, shard } = this;
     const millis = this.#backoff.next();
     this.#forgetDonor();
-    shard.avoidedUntil = sharding.host.runtime.now() + millis;
+    shard.failures.backOffUntil(sharding.host.runtime.now() + millis);
     sharding.wake();
     // the next try opens the stores of old logs again
     if (!this.#pull) this.#forgetFetch()?.close();

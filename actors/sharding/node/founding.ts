@@ -11,7 +11,8 @@ import { firstOf, nextOf, parentOf } from '../placement/table.js';
 import { withStores } from '../shard/converting.js';
 import { childOf } from '../shard/splitting.js';
 import { emptyPart, emptyShard, type Parting, partsOf, type ShardState } from '../shard/state.js';
-import { currentPlacement, historyOf, knownPlacement, type LocalShard, type Sharding, until } from './sharding.js';
+import type { LocalShard } from './local-shard.js';
+import { currentPlacement, historyOf, knownPlacement, type Sharding, until } from './sharding.js';
 import { adoptVersion } from '../../groups/member/versions/switching.js';
 
 /** A founder that waits looks again this often, in milliseconds. */

@@ -8,7 +8,8 @@ import { isBacklogged } from '../../groups/host/replica/system-state.js';
 import { isStored, servedTablets, totalOf } from '../../storage/store/keeping/stored-state.js';
 import { activeHosts, incomingOf, type Slot } from '../placement/state.js';
 import { nextOf } from '../placement/table.js';
-import { currentPlacement, historyOf, type LocalShard, partOf, type Sharding } from './sharding.js';
+import type { LocalShard } from './local-shard.js';
+import { currentPlacement, historyOf, partOf, type Sharding } from './sharding.js';
 import { splitGroup } from './splits.js';
 
 /** A group of this size takes about a second to reach a new holder. */

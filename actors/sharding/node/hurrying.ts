@@ -6,7 +6,8 @@
  */
 import { sizeOf } from '../../storage/codec/snapshot.js';
 import { activeHosts, isAssigned, type PlacementState, type Report, type Slot } from '../placement/state.js';
-import type { LocalShard, Sharding } from './sharding.js';
+import type { LocalShard } from './local-shard.js';
+import type { Sharding } from './sharding.js';
 
 /** A shard is small if it has less than its share of about so many bytes. */
 const bytesMax = 16 * 1024 * 1024;
@@ -26,9 +27,11 @@ export function smallAmong({ shards }: Sharding, { slots, terms }: PlacementStat
 export function slotFor({ host }: Sharding, state: PlacementState, shard: LocalShard): Slot {
   const node = host.incarnation.id;
   const slot = state.slots[shard.number] as Slot;
-  if (!shard.isHurried) return slot;
+  if (!shard.earlyJoin.isOn) return slot;
   const hosts = activeHosts(state);
   const getsAll = hosts.includes(node) && hosts.length <= (state.terms?.replicas ?? 0);
-  shard.isHurried = getsAll && slot.holders.length > 0 && !isAssigned(slot, node) && !slot.stuck.includes(node);
-  return shard.isHurried ? { ...slot, staying: [...slot.staying, node] } : slot;
+  const willBeAssigned = getsAll && slot.holders.length > 0 && !isAssigned(slot, node) && !slot.stuck.includes(node);
+  if (willBeAssigned) return { ...slot, staying: [...slot.staying, node] };
+  shard.earlyJoin.end();
+  return slot;
 }

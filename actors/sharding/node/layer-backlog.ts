@@ -8,7 +8,8 @@ import { keyedRef } from '../../groups/messages/references.js';
 import type { KeptMessage, LayerMonitor } from '../layer.js';
 import { partsOf, type ShardState } from '../shard/state.js';
 import { failedIn } from '../shard/store.js';
-import type { LocalShard, Sharding } from './sharding.js';
+import type { LocalShard } from './local-shard.js';
+import type { Sharding } from './sharding.js';
 import type { LocalMember } from '../../groups/host/local-member.js';
 
 /** Adding up takes time. So totals may be a second old for each so many messages in all shards. */
@@ -16,7 +17,12 @@ const messagesPerSecond = 100_000;
 
 type Totals = ReturnType<LayerMonitor['totals']>;
 
-/** See `ShardRoute.backlog`. */
+/** The last totals of one member's shards, and the time at which they expire. */
+class TotalsCache {
+  last: { readonly totals: Totals; readonly until: number } | undefined;
+}
+
+/** The timers, waiting and failed messages in this node's replica of a group. Undefined without a layer or a replica. */
 export function backlogOf({ host, settings, shards }: Sharding, head: LocalShard): LayerBacklog | undefined {
   const { member } = head;
   const monitor = settings.layer?.monitor;
@@ -27,13 +33,14 @@ export function backlogOf({ host, settings, shards }: Sharding, head: LocalShard
     failureOf(member, monitor, shards[head.number + offset] as LocalShard, kept);
   return {
     pending() {
-      const last = head.totals;
+      const cache = member.extensions.get(TotalsCache);
+      const { last } = cache;
       const now = host.runtime.now();
       const totals =
         last && now < last.until ? last.totals : parts.map(({ shared }) => monitor.totals(shared)).reduce(sumOf);
       const { timers, inbox, failed, nextAt } = totals;
       const inAll = (settings.shards / parts.length) * (timers.count + inbox.count + failed.count);
-      if (totals !== last?.totals) head.totals = { totals, until: now + 1000 * Math.floor(inAll / messagesPerSecond) };
+      if (totals !== last?.totals) cache.last = { totals, until: now + 1000 * Math.floor(inAll / messagesPerSecond) };
       return {
         ...(timers.count > 0 && { timers: { ...timers, nextIn: Math.round(nextAt - host.runtime.wall()) } }),
         ...(inbox.count > 0 && { inbox }),

@@ -10,7 +10,8 @@ import type { Fate } from '../../storage/disk/discarding.js';
 import type { LogFile } from '../../storage/disk/log-file.js';
 import { isAssigned, type PlacementState } from '../placement/state.js';
 import { groupsIn } from '../placement/table.js';
-import type { LocalShard, Sharding } from './sharding.js';
+import type { LocalShard } from './local-shard.js';
+import type { Sharding } from './sharding.js';
 
 /** While a shard has no holder, the node polls this often for logs that a dead node has left. In milliseconds. */
 const pollMillis = 1000;
@@ -68,7 +69,7 @@ export class ShardLogs {
     const config = host.domain.value;
     if (!host.disk || !config) return;
     this.#isScanning = true;
-    for (const shard of obsolete) shard.pausedUntil = Infinity;
+    for (const shard of obsolete) shard.hosting.beginRemovingLogs();
     const byGroup = new Map(shards.map((shard) => [shard.group, shard]));
     const found = new Set<LocalShard>();
     const isSameView = ({ group }: LocalShard): boolean =>
@@ -90,7 +91,7 @@ export class ShardLogs {
       if (host.life.phase === 'running') host.notes.note('error', `shard logs ${settings.name}`, what, {});
     }
     for (const shard of obsolete) {
-      shard.pausedUntil = 0;
+      shard.hosting.endRemovingLogs();
       // after a change of its members, a later scan decides
       if (isSameView(shard)) this.#unjudged.delete(shard);
     }

@@ -12,7 +12,8 @@ import { spawnReplicated } from '../../groups/member/spawn.js';
 import { isDeleted } from '../../groups/admin/deleting.js';
 import { GroupRefused } from '../../groups/errors/errors.js';
 import { isAssigned, type Slot } from '../placement/state.js';
-import { historyOf, knownPlacement, type LocalShard, type Sharding } from './sharding.js';
+import type { LocalShard } from './local-shard.js';
+import { historyOf, knownPlacement, type Sharding } from './sharding.js';
 
 /** The pause after a member has ended by a fault, in milliseconds. */
 const retryMillis = 1000;
@@ -24,13 +25,13 @@ export function follow(sharding: Sharding, shard: LocalShard, slot: Slot): void 
   const { host, settings } = sharding;
   const { member } = shard;
   const isWanted = isAssigned(slot, host.incarnation.id);
-  if (slot.holders.length > 0) shard.clash = undefined;
-  if ((member || !isWanted) && shard.prefetch === 'done') shard.prefetch = 'due';
+  if (slot.holders.length > 0) shard.failures.clearClash();
+  if (member || !isWanted) shard.prefetch.expire();
   if (!member) {
     if (isWanted && !sharding.isLeaving && !awaitsGiveUp(sharding, shard, slot)) spawnWhenDue(sharding, shard, slot);
   } else if (isJoined(member)) {
     if (historyOf(shard)) member.life.waitsForHolders = settings.waitsForHolders && !isRepeatable(sharding, slot);
-    resumeEffects(shard, member);
+    followFence(shard, member);
     if (isInTheWay(member, slot) || (!isWanted && (slot.phase === 'inside' || slot.isGathering))) beginLeave(member);
     else if (!isWanted && isSpare(member, slot)) giveWay(member);
   } else if (!isWanted && isReturning(shard, slot)) {
@@ -52,12 +53,16 @@ export function awaitsGiveUp({ host, settings }: Sharding, { group }: LocalShard
   return settings.isDurable && phase === 'begun' && stuck.includes(host.incarnation.id) && isDeleted(host, group);
 }
 
-/** Timers and sends wait until the placement has the epoch on record (rule Z6), and no message tells of that. */
-function resumeEffects(shard: LocalShard, member: LocalMember): void {
-  const { wasFenced } = shard;
-  shard.wasFenced = isFenced(member);
-  // the end of a batch does the same
-  if (!wasFenced || shard.wasFenced || member.batch.state === 'running') return;
+/**
+ * A fenced member holds back its timers and sends until the placement has recorded its epoch. The member gets no message
+ * when that happens, so this restarts them.
+ */
+function followFence({ hosting }: LocalShard, member: LocalMember): void {
+  if (isFenced(member)) return hosting.becomeFenced(member);
+  if (hosting.phase === 'serving') return;
+  hosting.becomeServing(member);
+  // a batch of messages restarts them itself when it ends
+  if (member.batch.state === 'running') return;
   keepTime(member);
   relay(member);
 }
@@ -80,46 +85,43 @@ function isRepeatable({ settings }: Sharding, { isGathering }: Slot): boolean {
   return isGathering === true && !settings.isDurable;
 }
 
-/** True until the node has most rows of the shard's group. Its writes wait for whatever a member has yet to fetch. */
-function isPrefetching(sharding: Sharding, shard: LocalShard): boolean {
-  const begun = shard.prefetch === 'due' ? shard.rows?.prefetch() : undefined;
-  if (begun) shard.prefetch = 'running';
-  void begun?.then((mayJoin) => {
-    shard.prefetch = mayJoin ? 'done' : 'due';
-    sharding.wake();
-  });
-  return shard.prefetch === 'running';
-}
-
 function spawnWhenDue(sharding: Sharding, shard: LocalShard, slot: Slot): void {
   const { host, settings, f, props } = sharding;
-  const pause = shard.pausedUntil - host.runtime.now();
+  const pause = shard.hosting.spawnAt - host.runtime.now();
   if (pause > 0) return sharding.wake(pause);
   // a member of earlier actors of this name may still be there
   const earlier = host.members.successors.get(shard.group) ?? host.members.get(shard.group);
   if (earlier && !isLeaving(earlier)) return sharding.wake(retryMillis);
-  if (isPrefetching(sharding, shard)) return;
+  shard.prefetch.beginIfDue(shard.rows, () => sharding.wake());
+  if (shard.prefetch.isRunning) return;
   const waitForHolders = settings.waitsForHolders && slot.phase !== 'given-up' && !isRepeatable(sharding, slot);
   const member = memberOf(
     spawnReplicated(outside(host.system.reference), f, shard.group, { ...props, waitForHolders }),
   );
-  Object.assign(shard, { member, wasFenced: true });
+  shard.hosting.becomeFenced(member);
   changesOf(member.stream).subscribe({
     next: () => sharding.wake(),
     complete() {
-      shard.member = shard.flushed = shard.running = shard.totals = undefined;
-      shard.rows?.review();
-      const hasFailed = member.phase.kind === 'gone' && (member.phase.fault ?? '') !== '';
-      const why = nameClash(shard.group);
-      const cause = host.members.incidents.refusals.get(shard.group) ?? host.members.incidents.faults.get(shard.group);
-      shard.clash = cause?.includes(why) ? new GroupRefused(settings.name, why) : undefined;
-      // the holders may have dropped a key that kept the shard from being sent
-      const triesAgain = hasFailed && !shard.hasFailed && member.replica.view === undefined;
-      shard.hasFailed = hasFailed;
-      if (triesAgain) return sharding.wake();
-      if (hasFailed || member.replica.view === undefined) shard.pausedUntil = host.runtime.now() + retryMillis;
-      if (hasFailed) shard.avoidedUntil = host.runtime.now() + avoidMillis;
+      noteEnd(sharding, shard, member);
       sharding.wake();
     },
   });
+}
+
+/** Cleans up after a member that has ended, and decides how soon the next may be spawned. */
+function noteEnd({ host, settings }: Sharding, shard: LocalShard, member: LocalMember): void {
+  const { hosting, failures, group } = shard;
+  hosting.endMember();
+  shard.slowCalls.abandon();
+  shard.rows?.review();
+  const hasFailed = member.phase.kind === 'gone' && (member.phase.fault ?? '') !== '';
+  const hadView = member.replica.view !== undefined;
+  const why = nameClash(group);
+  const cause = host.members.incidents.refusals.get(group) ?? host.members.incidents.faults.get(group);
+  const clash = cause?.includes(why) ? new GroupRefused(settings.name, why) : undefined;
+  const isFirstFailure = failures.noteEnd(hasFailed, clash);
+  // retry a failed join at once: the holders may just have dropped a key whose state could not be serialized
+  if (isFirstFailure && !hadView) return;
+  if (hasFailed || !hadView) hosting.pauseUntil(host.runtime.now() + retryMillis);
+  if (hasFailed) failures.backOffUntil(host.runtime.now() + avoidMillis);
 }

@@ -7,7 +7,8 @@ import { listed, shardsFrom, shardsThat } from '../placement/ranges.js';
 import { incomingOf, type PlacementState, type Slot } from '../placement/state.js';
 import { groupsIn, nextOf } from '../placement/table.js';
 import { serverOf } from '../serving/servers.js';
-import type { LocalShard, Sharding } from './sharding.js';
+import type { LocalShard } from './local-shard.js';
+import type { Sharding } from './sharding.js';
 import { shardStatuses } from '../../groups/host/member-parts/sharded-status.js';
 
 /** Such as `64 shards in 2 groups: ok` or `64 shards in 3 groups: 16 lost, 48 ok; 1 splitting`. */

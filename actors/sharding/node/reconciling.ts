@@ -22,7 +22,8 @@ import { slotFor } from './hurrying.js';
 import { ShardLogs } from './logs.js';
 import { follow } from './members.js';
 import { reportOf } from './reporting.js';
-import { currentPlacement, historyOf, isOnDisk, type LocalShard, type Sharding } from './sharding.js';
+import type { LocalShard } from './local-shard.js';
+import { currentPlacement, historyOf, isOnDisk, type Sharding } from './sharding.js';
 import { lackOf } from '../../groups/host/callbacks/versioning.js';
 import { Splits } from './splits.js';
 import { otherKind } from '../shard/kinds.js';
@@ -43,6 +44,8 @@ export class Reconciler {
   #isDue = false;
   #isReporting = false;
   #hosts = 0;
+  /** The shards in `Sharding.heads`. */
+  readonly #heads = new Set<LocalShard>();
   #alarm: { readonly at: number; readonly timer: Timer } | undefined;
 
   constructor(private readonly sharding: Sharding) {
@@ -53,7 +56,8 @@ export class Reconciler {
     eventsOf<Partial<Report> | undefined>(stream).subscribe({
       next: (event) => {
         const small = event.kind === 'delivery' ? event.message?.small : undefined;
-        if (Array.isArray(small)) for (const shard of sharding.shards) shard.isHurried ||= small.includes(shard.number);
+        if (Array.isArray(small))
+          for (const shard of sharding.shards) if (small.includes(shard.number)) shard.earlyJoin.begin();
         this.wake();
       },
       complete: () =>
@@ -90,9 +94,10 @@ export class Reconciler {
       const why = disagreement(sharding, state);
       if (why !== undefined) return this.#refuse(why);
       sharding.isAccepted = true;
-      followTable(sharding, state);
+      followTable(sharding, state, this.#heads);
       // while hosts keep coming, the next may bring the disk
-      if (state.hosts.size > this.#hosts) for (const shard of sharding.heads) shard.lostSince = undefined;
+      if (state.hosts.size > this.#hosts)
+        for (const shard of sharding.heads) shard.availability.restartGrace(sharding.host.runtime.now());
       this.#hosts = state.hosts.size;
       // without a table, each shard stands for itself
       for (const shard of state.terms ? sharding.heads : sharding.shards) watchLoss(sharding, shard, state);
@@ -145,7 +150,7 @@ export class Reconciler {
     if (settings.isHost) tellRefusal(host, settings.name, why);
     this.#end(error);
     for (const shard of shards) {
-      shard.isRefusing = true;
+      shard.availability.becomeRefused();
       tell(host, { kind: 'abandon', group: shard.group, why });
     }
     beginLeave(placement, why);
@@ -157,7 +162,8 @@ export class Reconciler {
     sharding.end = error;
     sharding.host.runtime.cancel(this.#alarm?.timer);
     for (const shard of sharding.shards) {
-      shard.isRefusing = error instanceof GroupRefused;
+      if (error instanceof GroupRefused) shard.availability.becomeRefused();
+      else shard.availability.becomeAvailable();
       if (shard.member) beginLeave(shard.member);
     }
     sharding.rounds.complete();
@@ -165,18 +171,15 @@ export class Reconciler {
 }
 
 /** Notes which group holds each shard, since calls ask for that too often to search the table. */
-function followTable(sharding: Sharding, { slots }: PlacementState): void {
+function followTable(sharding: Sharding, { slots }: PlacementState, heads: Set<LocalShard>): void {
   const { shards } = sharding;
   sharding.knowsTable = slots.length > 0;
-  let hasNewHead = false;
   for (const shard of shards) {
     const { number } = shard;
-    shard.head = slots[number]?.phase === 'inside' ? (shards[number - 1] as LocalShard).head : shard;
-    if (shard.head !== shard || shard.hasHeaded || !sharding.knowsTable) continue;
-    shard.hasHeaded = true;
-    hasNewHead = true;
+    shard.moveUnder(slots[number]?.phase === 'inside' ? (shards[number - 1] as LocalShard).head : shard);
+    if (shard.head === shard && sharding.knowsTable) heads.add(shard);
   }
-  if (hasNewHead) sharding.heads = shards.filter(({ hasHeaded }) => hasHeaded);
+  if (heads.size > sharding.heads.length) sharding.heads = shards.filter((shard) => heads.has(shard));
 }
 
 /** True for a running durable group that only has the name of a shard. Its log would otherwise pass for that shard's. */
@@ -217,19 +220,14 @@ function watchLoss(sharding: Sharding, shard: LocalShard, state: PlacementState)
   const slot = state.slots[shard.number];
   const sightings = sightingsOf(state, slot);
   const hasMisfit = sightings.some(({ isMisfit }) => isMisfit);
-  if (slot ? !isLost(slot) : !hasMisfit) {
-    shard.lostSince = undefined;
-    shard.isRefusing = false;
-    return;
-  }
+  if (slot ? !isLost(slot) : !hasMisfit) return shard.availability.becomeAvailable();
   // a placement that has seen no holder of the shard has begun after it
   const isCertain = hasMisfit || (slot?.last.length !== 0 && !isOnDisk(sharding));
   const grace = isCertain ? graceMillis : restartGraceMillis;
-  const left = (shard.lostSince ??= host.runtime.now()) + grace - host.runtime.now();
+  const left = shard.availability.suspect(host.runtime.now()) + grace - host.runtime.now();
   if (left > 0) return sharding.wake(left);
   const absence = sightings.length > 0 ? 'closed' : 'lost';
-  if (shard.isRefusing && shard.absence === absence) return;
-  Object.assign(shard, { isRefusing: true, absence });
+  if (!shard.availability.becomeUnavailable(absence)) return;
   const why = host.shards.routes.get(shard.group)?.failure(false)?.message ?? '';
   host.notes.note('error', `${absence} shard ${sharding.settings.name}`, why, { group: shard.group });
   tell(host, { kind: 'abandon', group: shard.group, why });

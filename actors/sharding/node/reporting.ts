@@ -1,4 +1,5 @@
 /** Finds what the placement does not know yet of this node. */
+import { assertNever } from '../../../lib/assert.js';
 import { holderWait } from '../../../lib/group/copies.js';
 import { isJoined } from '../../../lib/member-phase.js';
 import { outside } from '../../groups/host/nact/nact-internals.js';
@@ -10,7 +11,8 @@ import { traceGivenUp } from '../tracing.js';
 import { awaitsGiveUp, isReturning } from './members.js';
 import { unreportedOffer } from './offering.js';
 import { smallAmong } from './hurrying.js';
-import { historyOf, type LocalShard, type Sharding } from './sharding.js';
+import type { LocalShard } from './local-shard.js';
+import { historyOf, type Sharding } from './sharding.js';
 import type { ShardState } from '../shard/state.js';
 import { hasBulk } from './growth.js';
 
@@ -97,27 +99,62 @@ function helloOf({ host, settings, shards: all }: Sharding): NonNullable<Report[
   return { terms, zone, machine, begun, ...(hasTable && { table }) };
 }
 
-/** The replica status of this node in a shard, if the placement has another. */
+/** What this node has of a group's state. Only a `valid` replica makes the node a holder. */
+type Standing =
+  /** The replica's history continues what the placement has recorded, so it lacks no confirmed write. */
+  | { readonly kind: 'valid'; readonly history: History }
+  /** The lost group was deleted, and the placement is about to start it anew. */
+  | { readonly kind: 'deleted' }
+  /** The replica has begun empty or from an older copy, or belongs to another group of this name. */
+  | { readonly kind: 'stale' }
+  /** The member has no state, and waits for a log or a node that is absent. */
+  | { readonly kind: 'blocked' }
+  /** The node has lately failed to get the state, and other hosts should be preferred. */
+  | { readonly kind: 'backing-off' }
+  /** The node has no state, and nothing keeps it from getting one. */
+  | { readonly kind: 'absent' };
+
+/** The first case of {@link Standing} that applies. */
+function standingOf(sharding: Sharding, shard: LocalShard, slot: Slot): Standing {
+  const history = historyOf(shard);
+  // a group that results from a split always records its width, so a state without one is from an unrelated group
+  const isStray = slot.isGathering && history?.width === undefined;
+  if (history && !isStray && continues(history, slot.recorded, sharding.settings.isDurable))
+    return { kind: 'valid', history };
+  if (awaitsGiveUp(sharding, shard, slot)) return { kind: 'deleted' };
+  if (history) return { kind: 'stale' };
+  if (isBlocked(sharding, shard)) return { kind: 'blocked' };
+  if (isBackingOff(sharding, shard, slot)) return { kind: 'backing-off' };
+  return { kind: 'absent' };
+}
+
+/** The status that this node has to report for a group; undefined if the placement is up to date, or a flush comes first. */
 function newsOf(sharding: Sharding, shard: LocalShard, slot: Slot): ReplicaStatus | undefined {
   const node = sharding.host.incarnation.id;
-  const history = historyOf(shard);
-  const isHolder = slot.holders.includes(node);
-  // a group without a width holds one shard, and is nobody's child
-  const isStray = slot.isGathering && history?.width === undefined;
-  if (history && !isStray && continues(history, slot.recorded, sharding.settings.isDurable)) {
-    const isOldest = shard.member?.replica.view?.rank === 0;
-    return !isHolder || (isAhead(history, slot.recorded) && isOldest)
-      ? flushedHistory(sharding, shard, history)
-      : undefined;
+  const isListedAsHolder = slot.holders.includes(node);
+  const isListedAsStuck = slot.stuck.includes(node);
+  const standing = standingOf(sharding, shard, slot);
+  switch (standing.kind) {
+    case 'valid': {
+      // all holders have the same history, so only the oldest reports its progress
+      const reportsProgress = shard.member?.replica.view?.rank === 0 && isAhead(standing.history, slot.recorded);
+      return !isListedAsHolder || reportsProgress ? flushedHistory(sharding, shard, standing.history) : undefined;
+    }
+    case 'deleted':
+      return undefined;
+    case 'stale':
+    case 'blocked':
+    case 'backing-off':
+      return isListedAsHolder || !isListedAsStuck ? 'stuck' : undefined;
+    case 'absent':
+      return isListedAsHolder || isListedAsStuck ? null : undefined;
+    default:
+      return assertNever(standing);
   }
-  if (awaitsGiveUp(sharding, shard, slot)) return undefined;
-  const isStuck = history !== undefined || isWaiting(sharding, shard) || isAvoiding(sharding, shard, slot);
-  if (!isHolder && isStuck === slot.stuck.includes(node)) return undefined;
-  return isStuck ? 'stuck' : null;
 }
 
 /** True if the member waits for a log or a node that is not there. */
-function isWaiting(sharding: Sharding, { member, group: name }: LocalShard): boolean {
+function isBlocked(sharding: Sharding, { member, group: name }: LocalShard): boolean {
   const { core } = sharding.host.incarnation;
   const group = member && isJoined(member) ? core?.groups.get(name) : undefined;
   if (!core || !group) return false;
@@ -126,26 +163,28 @@ function isWaiting(sharding: Sharding, { member, group: name }: LocalShard): boo
 }
 
 /** True if this node has lately failed to get the shard from its holders. */
-function isAvoiding(sharding: Sharding, { avoidedUntil }: LocalShard, { holders }: Slot): boolean {
-  const left = avoidedUntil - sharding.host.runtime.now();
+function isBackingOff(sharding: Sharding, { failures }: LocalShard, { holders }: Slot): boolean {
+  const left = failures.backsOffUntil - sharding.host.runtime.now();
   if (left <= 0 || holders.every((node) => node === sharding.host.incarnation.id)) return false;
   sharding.wake(left);
   return true;
 }
 
-/** The history, once it cannot get lost: a durable shard must have it on all disks. Until then undefined. */
-function flushedHistory(sharding: Sharding, shard: LocalShard, history: History): History | undefined {
-  const { member } = shard;
-  if (shard.flushed === history) return history;
-  if (shard.isFlushing || !member) return undefined;
-  shard.isFlushing = true;
-  const ended = (flushed: History | undefined): void => {
-    Object.assign(shard, { isFlushing: false, flushed });
-    sharding.wake(flushed ? 0 : pollMillis);
-  };
+/** The history, once all members have it, on disk if the group is durable. Until then undefined, and a flush is started. */
+function flushedHistory(sharding: Sharding, { member, hosting }: LocalShard, history: History): History | undefined {
+  const phase = hosting.flush.phaseOf(history);
+  if (phase === 'flushed') return history;
+  if (phase === 'flushing' || !member) return undefined;
+  hosting.flush.begin();
   flush(outside(member.ref)).then(
-    () => ended(history),
-    () => ended(undefined),
+    () => {
+      hosting.flush.succeed(history);
+      sharding.wake();
+    },
+    () => {
+      hosting.flush.fail();
+      sharding.wake(pollMillis);
+    },
   );
   return undefined;
 }

@@ -17,7 +17,8 @@ import { initialOf, type Lagging, type ReadReply } from '../shard/shard.js';
 import { partAt, type ShardCommand, type ShardState } from '../shard/state.js';
 import { mayLag, statesIn, storeOf } from '../shard/store.js';
 import { backlogOf } from './layer-backlog.js';
-import { historyOf, isOnDisk, knownPlacement, labelOf, type LocalShard, type Sharding } from './sharding.js';
+import type { LocalShard } from './local-shard.js';
+import { historyOf, isOnDisk, knownPlacement, labelOf, type Sharding } from './sharding.js';
 import { whyLate } from './slow-keys.js';
 import { lackOf, upgraded } from '../../groups/host/callbacks/versioning.js';
 import { filter, firstValueFrom, map, merge, Observable } from 'rxjs';
@@ -86,7 +87,7 @@ function isOpen(sharding: Sharding, head: LocalShard): boolean {
   if (name === undefined || slot.recorded?.width !== undefined) return true;
   // an empty group without a width may be a stray, which only the first group can tell
   const { isWritten } = must(head.member, 'the member of a shard').replica.state as ShardState;
-  return isWritten || slots?.[0]?.recorded !== undefined || sharding.shards[0]?.isRefusing === true;
+  return isWritten || slots?.[0]?.recorded !== undefined || sharding.shards[0]?.availability.isRefusing === true;
 }
 
 /** Undefined if no crash can take the member's present state back. Otherwise resolves with whether that has come about. */
@@ -137,7 +138,7 @@ export class Route implements ShardRoute {
 
   refusal(): Error | undefined {
     const { head } = this.shard;
-    return head.isRefusing ? this.failure(false) : head.clash;
+    return head.availability.isRefusing ? this.failure(false) : head.failures.clash;
   }
 
   failure(maybeDone: boolean): Error | undefined {
@@ -161,8 +162,8 @@ export class Route implements ShardRoute {
   }
 
   objectionTo(state: unknown): string | undefined {
-    const { settings } = this.sharding;
-    return isOfOtherKind(settings, state as ShardState) ? otherKind(settings.layer !== undefined) : undefined;
+    const { host, settings } = this.sharding;
+    return isOfOtherKind(host, settings, state as ShardState) ? otherKind(settings.layer !== undefined) : undefined;
   }
 
   purge(): boolean {

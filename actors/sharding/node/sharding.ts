@@ -7,7 +7,6 @@ import { shortLabel } from '../label.js';
 import type { Host } from '../../groups/host/host.js';
 import type { LocalMember } from '../../groups/host/local-member.js';
 import type { Timer } from '../../groups/host/runtime/runtime.js';
-import type { RowTransfers } from '../../storage/store/row-transfers.js';
 import type { ReplicatedFunc } from '../../groups/types/composing.js';
 import type { ReplicatedProps } from '../../groups/types/props.js';
 import type { History } from '../history.js';
@@ -17,7 +16,7 @@ import type { Settings } from '../settings.js';
 import type { ShardMessage } from '../shard/shard.js';
 import { type Part, partAt, type ShardState } from '../shard/state.js';
 import { InvalidOption } from '../../groups/errors/errors.js';
-import type { LayerMonitor } from '../layer.js';
+import type { LocalShard } from './local-shard.js';
 
 /** What the files of this folder share. reconciling.ts changes it. */
 export interface Sharding {
@@ -62,56 +61,6 @@ export interface Sharding {
   readonly notedRuns: WeakMap<object, number>;
   /** Why this node has no part any more. */
   end: Error | undefined;
-}
-
-/** A shard as this node sees it, and the group that begins at it, if one does. */
-export class LocalShard {
-  /** The first shard of the group that holds this one, as of the last round. A split may have taken it away since. */
-  head: LocalShard = this;
-  /** True if it is among `Sharding.heads`. */
-  hasHeaded = false;
-  /** True if this process has given it up with another shard of its group, and has not been asked to since. */
-  isGivenUp = false;
-  givingUp: Promise<void> | undefined;
-  /** This node's member, until it has ended. */
-  member: LocalMember | undefined;
-  /** See `ShardRoute.rows`. */
-  rows: RowTransfers | undefined;
-  /** How far the node has fetched rows for its next member. */
-  prefetch: 'due' | 'running' | 'done' = 'due';
-  /** Until that time each round of commits takes so long, since they outrun a joiner: see fetching/pace.ts. */
-  brake = { millis: 0, until: -Infinity };
-  /** The history of the member's state as of its last flush, which all members have and cannot lose. */
-  flushed: History | undefined;
-  isFlushing = false;
-  /** True while the node need not wait for the placement to give it the shard: see hurrying.ts. */
-  isHurried = false;
-  /** The node spawns no member before this time. Infinity while it removes the shard's logs. */
-  pausedUntil = 0;
-  /** Until when the node asks not to get the shard, because its member has failed. */
-  avoidedUntil = 0;
-  /** True if its last member has failed. */
-  hasFailed?: boolean;
-  /** Set if its last member has met another group of its name, until the shard has a holder. */
-  clash?: Error | undefined;
-  /** True if the member's state did not count in the last round. */
-  wasFenced = true;
-  /** Since when the placement says that the shard is lost, and whether calls fail for that. */
-  lostSince: number | undefined;
-  isRefusing = false;
-  /** What the log has last said of it. */
-  absence?: 'closed' | 'lost';
-  /** What a layer keeps in the group, and until when that figure will do. */
-  totals?: { readonly until: number; readonly totals: ReturnType<LayerMonitor['totals']> } | undefined;
-  /** The call that awaits something, with the time that it had taken when it was last noted as slow. */
-  running?: { readonly key: string; readonly since: number; noted: number } | undefined;
-  /** The holders' last slow calls, the latest first, and when this node has heard of each. */
-  slow?: readonly (SlowCall & { readonly at: number })[];
-
-  constructor(
-    readonly number: number,
-    readonly group: string,
-  ) {}
 }
 
 /** The placement, if this node's member has its current state. */

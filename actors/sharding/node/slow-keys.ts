@@ -10,7 +10,9 @@ import type { LayerPort } from '../layer.js';
 import type { SlowCall } from '../placement/state.js';
 import type { KeyedFunc } from '../types.js';
 import { spreadMillis, tellPlacement } from './key-meter.js';
-import { knownPlacement, labelOf, type LocalShard, shardFor, type Sharding } from './sharding.js';
+import type { LocalShard } from './local-shard.js';
+import type { HeardCall } from './shard-parts/slow-calls.js';
+import { knownPlacement, labelOf, shardFor, type Sharding } from './sharding.js';
 
 /** A call is slow if it takes this long, or if the messages behind it would at its pace. In milliseconds. */
 const slowMillis = 250;
@@ -38,10 +40,10 @@ export function timed(f: KeyedFunc<unknown, unknown>, shardingOf: () => Sharding
 }
 
 function follow(sharding: Sharding, key: string, since: number, result: Promise<unknown>): Promise<unknown> {
-  const shard = shardFor(sharding, key);
-  const call = (shard.running = { key, since, noted: 0 });
+  const { slowCalls } = shardFor(sharding, key);
+  const call = slowCalls.begin(key, since);
   const end = (): void => {
-    if (shard.running === call) shard.running = undefined;
+    slowCalls.end(call);
     if (call.noted > 0 || sharding.host.runtime.now() - since >= slowMillis) note(sharding, key, since, false);
   };
   result.then(end, end);
@@ -76,7 +78,8 @@ function pollSoon(sharding: Sharding): void {
 /** Notes each running call whose time has doubled, and reports what is new. */
 function poll(sharding: Sharding): void {
   const { host, shards, unreported } = sharding;
-  for (const { running, head } of shards) {
+  for (const { slowCalls, head } of shards) {
+    const { running } = slowCalls;
     const { member } = head;
     if (!running || !member) continue;
     const millis = host.runtime.now() - running.since;
@@ -90,7 +93,7 @@ function poll(sharding: Sharding): void {
   if (unreported.size > 0) tellPlacement(sharding, { kind: 'slow', calls: [...unreported.values()] });
   unreported.clear();
   sharding.slowPoll = undefined;
-  if ((runs.length > 0 || shards.some(({ running }) => running)) && !sharding.end) pollSoon(sharding);
+  if ((runs.length > 0 || shards.some(({ slowCalls }) => slowCalls.running)) && !sharding.end) pollSoon(sharding);
 }
 
 function callOf(sharding: Sharding, key: string, since: number, isRunning: boolean): SlowCall {
@@ -113,18 +116,19 @@ function note(sharding: Sharding, key: string, since: number, isRunning: boolean
 export function takeSlowCall(sharding: Sharding, call: SlowCall): void {
   const shard = sharding.shards[call.shard];
   if (!shard) return;
-  const others = shownOf(sharding, shard).filter(({ node }) => node !== call.node);
-  shard.slow = [{ ...call, at: sharding.host.runtime.now() }, ...others];
+  shard.slowCalls.hear({ ...call, at: sharding.host.runtime.now() }, (earlier) => isShown(sharding, shard, earlier));
 }
 
-function shownOf(sharding: Sharding, { slow = [], head }: LocalShard): NonNullable<LocalShard['slow']> {
+/** True if a slow call is recent, and its node still holds the shard. */
+function isShown(sharding: Sharding, { head }: LocalShard, { at, node }: HeardCall): boolean {
   const holders = knownPlacement(sharding)?.slots[head.number]?.holders;
-  return slow.filter(({ at, node }) => sharding.host.runtime.now() - at < shownMillis && holders?.includes(node));
+  return sharding.host.runtime.now() - at < shownMillis && holders?.includes(node) === true;
 }
 
 /** The slow call that runs in a shard, or else the last that has ended within so many milliseconds. */
 export function slowCallOf(sharding: Sharding, shard: LocalShard, within = shownMillis): SlowCall | undefined {
-  const [calls, now] = [shownOf(sharding, shard), sharding.host.runtime.now()];
+  const calls = shard.slowCalls.heard.filter((call) => isShown(sharding, shard, call));
+  const now = sharding.host.runtime.now();
   const running = calls.find(({ isRunning }) => isRunning);
   if (running) return { ...running, millis: Math.round(running.millis + now - running.at) };
   return calls.find(({ at }) => now - at < within);
@@ -138,8 +142,9 @@ export function spelled({ label, node, millis, isRunning, method }: SlowCall): s
 
 /** See `ShardRoute.whyLate`. */
 export function whyLate(sharding: Sharding, shard: LocalShard, key?: string, isDelivered = false): string | undefined {
-  const call = shard.running
-    ? callOf(sharding, shard.running.key, shard.running.since, true)
+  const { running } = shard.slowCalls;
+  const call = running
+    ? callOf(sharding, running.key, running.since, true)
     : slowCallOf(sharding, shard, 3 * (slowMillis + spreadMillis(sharding)));
   const isOwn = key !== undefined && call?.hash === shardOf(key, hashes);
   if (call && !call.method) return `${isOwn ? 'the actor is slow' : 'the shard is blocked'}: ${spelled(call)}`;

@@ -10,7 +10,8 @@ import type { PlacementMessage, PlacementState, Slot } from '../placement/state.
 import { firstOf, nextOf } from '../placement/table.js';
 import type { ShardCommand, ShardState } from '../shard/state.js';
 import { command } from './routes.js';
-import { checkedShard, currentPlacement, historyOf, type LocalShard, type Sharding, until } from './sharding.js';
+import type { LocalShard } from './local-shard.js';
+import { checkedShard, currentPlacement, historyOf, type Sharding, until } from './sharding.js';
 
 /** A step that has had no effect is tried again after so many milliseconds. */
 const retryMillis = 500;

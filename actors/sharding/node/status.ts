@@ -4,16 +4,8 @@ import { countsOf, namesOf, shardColumns, shardRows, shardsByStatus } from '../p
 import { activeHosts, incomingOf, isAssigned, isLost, type PlacementState, type Slot } from '../placement/state.js';
 import { serverOf } from '../serving/servers.js';
 import { backlogOf } from './layer-backlog.js';
-import {
-  currentPlacement,
-  historyOf,
-  knownPlacement,
-  labelOf,
-  lacksCode,
-  partOf,
-  type LocalShard,
-  type Sharding,
-} from './sharding.js';
+import type { LocalShard } from './local-shard.js';
+import { currentPlacement, historyOf, knownPlacement, labelOf, lacksCode, partOf, type Sharding } from './sharding.js';
 import { slowCallOf, spelled } from './slow-keys.js';
 import { lastCopiesOf } from './waiting.js';
 import { firstOf, groupsIn, nextOf, parentOf, slotsByShard } from '../placement/table.js';
@@ -101,7 +93,7 @@ function shortagesOf(sharding: Sharding): ReturnType<ShardedStatus['shortages']>
   const short = linesOf(isShort, 'short of a copy');
   const unheld = groupsIn(state.slots).flatMap(([first, slot]) => (isLost(slot) ? first : []));
   const lost = absencesOf(state, unheld).map((line) => `'${name}': ${line}`);
-  short.push(...sharding.heads.flatMap(({ clash }) => clash?.message ?? []));
+  short.push(...sharding.heads.flatMap(({ failures }) => failures.clash?.message ?? []));
   if (sharding.heads.some((shard) => lacksCode(sharding, shard)))
     short.push(`'${name}': ${sharding.standstillAt(sharding.host.incarnation.id) ?? 'its version has yet to switch'}`);
   const { awaited = [], others = [] } = sharding.settings.layer?.shortages?.() ?? {};
@@ -251,13 +243,13 @@ function unrestOf(sharding: Sharding): string | undefined {
 
 function unrestOfShard(node: string, shard: LocalShard, slot: Slot, hasHosts: boolean): string | undefined {
   if (slot.phase === 'inside') return shard.member && 'has a member to end';
-  if (isLost(slot)) return shard.isRefusing ? undefined : 'has no replica';
+  if (isLost(slot)) return shard.availability.isRefusing ? undefined : 'has no replica';
   if (slot.holders.length === 0) return hasHosts ? 'has not begun' : undefined;
   const incoming = incomingOf(slot);
   if (incoming.length > 0) return `is on its way to ${listed(namesOf(incoming))}`;
   if (isAssigned(slot, node) !== (shard.member !== undefined))
     return `has a member to ${shard.member ? 'end' : 'spawn'}`;
-  if (shard.pausedUntil === Infinity) return 'has a log to remove';
+  if (shard.hosting.phase === 'removing-logs') return 'has a log to remove';
   const history = historyOf(shard);
   if (history && isAhead(history, slot.recorded)) return 'has a view that the placement does not know yet';
   return undefined;

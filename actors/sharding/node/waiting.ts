@@ -9,7 +9,8 @@ import { deleteGroup, storedGroups } from '../../groups/admin/deleting.js';
 import { InvalidOption } from '../../groups/errors/errors.js';
 import { placementOf } from '../placement/describing.js';
 import { activeHosts, incomingOf, isLost, type PlacementMessage, type PlacementState } from '../placement/state.js';
-import { checkedShard, currentPlacement, knownPlacement, type LocalShard, type Sharding, until } from './sharding.js';
+import type { LocalShard } from './local-shard.js';
+import { checkedShard, currentPlacement, knownPlacement, type Sharding, until } from './sharding.js';
 import { whyClosed } from '../placement/closing.js';
 import { groupsIn } from '../placement/table.js';
 import { isVacant } from '../placement/vacancies.js';
@@ -22,7 +23,7 @@ const newMillis = 1000;
 
 /** Resolves when every shard has begun or is lost. Rejects if another group has the name of one. */
 export async function untilReady(sharding: Sharding): Promise<void> {
-  const obstacle = (): Error | undefined => sharding.shards.find(({ clash }) => clash)?.clash;
+  const obstacle = (): Error | undefined => sharding.shards.find(({ failures }) => failures.clash)?.failures.clash;
   await until(sharding, () => hasBegun(currentPlacement(sharding)) || obstacle() !== undefined);
   const error = obstacle();
   if (error) throw error;
@@ -121,16 +122,15 @@ export async function giveUp(sharding: Sharding, number: number): Promise<void> 
   const remedy = 'If that disk is gone or outdated, run the right program without that node for ten minutes';
   if (why !== undefined) throw new InvalidOption(`${what} is not lost, but ${why}. ${remedy}`);
   // a program may give up each of the shards that it has found lost
-  const { isGivenUp } = named;
-  named.isGivenUp = false;
-  if (status !== 'lost' && isGivenUp) return;
+  const isCovered = named.givingUp.takeCovered();
+  if (status !== 'lost' && isCovered) return;
   if (status !== 'lost') throw new InvalidOption(`${what} is not lost: ${where}`);
   if (nodes.length === 0) throw new InvalidOption(`no process could hold ${what}: start one first`);
   const { first = number, last = number } = groups.find((each) => each.last >= number) ?? {};
   const head = sharding.shards[first] as LocalShard;
   const all = first === last ? what : `the group of the shards ${first} to ${last} of '${settings.name}'`;
-  await (head.givingUp ??= giveUpGroup(sharding, head, all).finally(() => (head.givingUp = undefined)));
-  for (const each of sharding.shards.slice(first, last + 1)) each.isGivenUp = each !== named;
+  await head.givingUp.runOnce(() => giveUpGroup(sharding, head, all));
+  for (const each of sharding.shards.slice(first, last + 1)) each.givingUp.noteDone(each !== named);
 }
 
 async function giveUpGroup(sharding: Sharding, shard: LocalShard, what: string): Promise<void> {
@@ -140,7 +140,7 @@ async function giveUpGroup(sharding: Sharding, shard: LocalShard, what: string):
   sharding.placement.log.error(`an operator gives up ${what}, with all its keys`);
   if (storedGroups(host).includes(shard.group)) await deleteGroup(host, shard.group);
   await multicast(placement, { kind: 'give-up', shard: number }, { uniform: true }).delivered;
-  Object.assign(shard, { lostSince: undefined, isRefusing: false });
+  shard.availability.becomeAvailable();
   const isHeld = (): boolean => Boolean(currentPlacement(sharding)?.slots[number]?.holders.length);
   await until(sharding, () => isHeld() || isLostAgain(sharding, shard));
   if (!isHeld())
@@ -148,9 +148,9 @@ async function giveUpGroup(sharding: Sharding, shard: LocalShard, what: string):
 }
 
 /** A shard may count as lost for a moment, until a living host that has begun it too reports its log. */
-function isLostAgain(sharding: Sharding, { number, group, isRefusing }: LocalShard): boolean {
+function isLostAgain(sharding: Sharding, { number, group, availability }: LocalShard): boolean {
   const { core } = sharding.host.incarnation;
   if (currentPlacement(sharding)?.slots[number]?.phase !== 'begun') return false;
   const former = core?.membership.ledger.groupRecords.get(group)?.former ?? [];
-  return isRefusing || former.some(({ node }) => core?.domain && !nodeOf(core.domain, node));
+  return availability.isRefusing || former.some(({ node }) => core?.domain && !nodeOf(core.domain, node));
 }

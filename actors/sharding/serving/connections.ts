@@ -7,7 +7,8 @@ import { objectionTo } from '../../groups/host/callbacks/authorizing.js';
 import { postToLayer } from '../../groups/messages/remote.js';
 import { GroupRefused, RequestRefused } from '../../groups/errors/errors.js';
 import type { Cells, Connection } from '../layer.js';
-import type { LocalShard, Sharding } from '../node/sharding.js';
+import type { LocalShard } from '../node/local-shard.js';
+import type { Sharding } from '../node/sharding.js';
 import { isAmong, serverOf, type Server, type ServiceName } from './servers.js';
 import { ofClosedShard } from '../../groups/errors/closed-shards.js';
 

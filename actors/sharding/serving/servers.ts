@@ -6,7 +6,8 @@ import type { LocalMember } from '../../groups/host/local-member.js';
 import { outside } from '../../groups/host/nact/nact-internals.js';
 import { isFenced } from '../../groups/host/node-parts/shard-route.js';
 import { flush, readMember } from '../../groups/api/members.js';
-import { knownPlacement, type LocalShard, type Sharding } from '../node/sharding.js';
+import type { LocalShard } from '../node/local-shard.js';
+import { knownPlacement, type Sharding } from '../node/sharding.js';
 import { partAt, type ShardState } from '../shard/state.js';
 
 export type ServiceName = 'watch' | 'term';

@@ -113,11 +113,10 @@ export class Tenure extends Service {
     return this.#confirmed;
   }
 
-  /** See `LocalShard.brake`. */
+  /** Prolongs a round while a joiner has asked for a throttle, since the commits outrun its fetch of the rows. */
   #braked(now: number): Promise<void> | undefined {
-    const brake = this.#shard?.brake;
-    if (!brake || now >= brake.until) return undefined;
-    return sleep(this.member.host.runtime, brake.millis);
+    const millis = this.#shard?.brake.millisAt(now);
+    return millis === undefined ? undefined : sleep(this.member.host.runtime, millis);
   }
 
   /** Sends the commits up to this one. One that leaves now proves the tenure. Without one, a lease or a round trip has to. */

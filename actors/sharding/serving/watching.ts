@@ -3,7 +3,8 @@ import type { Subscriber } from 'rxjs';
 import { Queue } from '../../../lib/queue.js';
 import { GroupRefused, NotEncodable } from '../../groups/errors/errors.js';
 import type { Connection } from '../layer.js';
-import type { LocalShard, Sharding } from '../node/sharding.js';
+import type { LocalShard } from '../node/local-shard.js';
+import type { Sharding } from '../node/sharding.js';
 import type { Connections } from './connections.js';
 import type { ToHolder, ToWatcher } from './watched.js';
 

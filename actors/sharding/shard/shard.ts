@@ -79,9 +79,9 @@ export function shardFunction(
     message: ShardMessage,
     ctx: ReplicatedContext<ShardMessage>,
   ): ShardState | Promise<ShardState> => {
-    const { group } = memberOfCall(ctx);
+    const { group, host } = memberOfCall(ctx);
     const name = known.nameOf(group);
-    if (layer && !state.term && state.parentEpoch === undefined) noteUnclaimed(settings, state, message);
+    if (layer && !state.term && state.parentEpoch === undefined) noteUnclaimed(host, settings, state, message);
     if (layer && state.shared === undefined) for (const part of partsOf(state)) part.shared ??= layer.shared();
     if (!isKeyed(message)) {
       if (Array.isArray(message) && watchedCommands.includes(message[1])) watch?.(ctx, name.shard);
