@@ -1,17 +1,17 @@
 /**
- * Tells a shard's true state from an empty or outdated one (rule Z6).
+ * Tells a shard's true state from an empty or stale one.
  *
  * A group whose members have all gone begins again, from its initial state or from an older copy. So a shard's state
- * records its *epochs*, the unbroken runs of its views (rule M5), and the placement records how far they have come.
- * A state counts only if it passes through that point, as a Raft log must match its leader's.
+ * records its *epochs*, the unbroken runs of its views, and the placement records how far they have come. A state counts
+ * only if it passes through that point, as a Raft log must match its leader's.
  */
 
 /** An epoch, and the last view of it that is known. */
 export type Point = readonly [epoch: string, view: number];
 
-/** The shards that a state has (rule Z14). */
+/** The range of shards in a group's state. */
 export interface Range {
-  /** Their number. A group that was never packed has one, and does not say so. */
+  /** The number of shards. Absent in a group that was never packed, which has one. */
   readonly width?: number;
   /** True while it keeps a copy of the shards that it has last split off. */
   readonly isParting?: true;
@@ -23,7 +23,7 @@ export interface History extends Range {
   readonly origin: string;
   /** Its last epochs, oldest first; never empty. */
   readonly points: readonly Point[];
-  /** Set from a purge until the next joiner (rule Z8). A view makes a new history, which drops it. */
+  /** Set from the removal of unserializable actors until the next member joins. Each new state is checked meanwhile. */
   readonly isPurging?: true;
 }
 
@@ -67,7 +67,7 @@ export function widthOf({ width = 1 }: Range): number {
   return width;
 }
 
-/** True if one range of a group has come after another. */
+/** True if `one` is the later of two ranges of a group. A range only shrinks, and drops its split-off half afterwards. */
 export function isLaterRange(one: Range, other: Range): boolean {
   return one.width === other.width ? !one.isParting && other.isParting === true : widthOf(one) < widthOf(other);
 }

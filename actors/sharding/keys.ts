@@ -16,8 +16,8 @@ export function checkedKey(key: string, what = 'key'): string {
 }
 
 /**
- * The shard of a key: FNV-1a of its UTF-16 code units, mixed by MurmurHash3's finalizer. Keys lie on disk by this
- * function, so it never changes (rule Z1).
+ * The shard of a key: FNV-1a of its UTF-16 code units, mixed by MurmurHash3's finalizer. Keys are stored by this
+ * function, so it must never change.
  */
 export function shardOf(key: string, shards: number): number {
   let hash = 0x811c9dc5;

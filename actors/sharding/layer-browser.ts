@@ -19,6 +19,9 @@ export interface LayerBrowser {
     index: string,
     range: { readonly limit: number },
   ): Promise<{ items: { key: string; state: unknown; indexKey: unknown }[]; cursor: string | undefined }>;
-  /** So many journals of a key, with as many entries each. `ids` are those that its letters name. Call it in `LayerStore.read`. */
+  /**
+   * Up to `most` journals of a key, with as many entries each. `ids` are those that its sends and timers refer to. Call
+   * it in `LayerStore.read`.
+   */
   journals(shared: object, key: string, ids: readonly string[], most: number): BrowsedJournal[];
 }

@@ -1,4 +1,7 @@
-/** The hooks for a layer in which one holder does the work of a shard, as that of objects: see docs/internals/layers.md. */
+/**
+ * The hooks for a *layer*, such as objects: one holder of each shard, its *coordinator*, runs the work as a primary, and
+ * replicates the results as commits. See docs/internals/layers.md.
+ */
 import type { Observable } from 'rxjs';
 import type { ShownRetry } from '../groups/host/node-parts/shard-route.js';
 import type { LayerBrowser } from './layer-browser.js';
@@ -10,7 +13,7 @@ export type Cells = readonly (number | string | Uint8Array | undefined)[];
 export interface Connection {
   /** The id of the node that has asked for it. */
   readonly client: string;
-  /** True while so much waits for the other end that nothing optional should follow. */
+  /** Backpressure: true while so much is queued for the other end that nothing optional should follow. */
   readonly isFull: boolean;
   /** A message may take half of `limits.messageBytesMax`. */
   send(cells: Cells): void;
@@ -25,11 +28,12 @@ export interface Term<State, Shared, Commit> {
   readonly shard: number;
   /** Aborts when the term is over. Its connections close then. */
   readonly signal: AbortSignal;
-  /** True if the term has begun late, by `ShardLayer.isBlank`. No earlier term has then seen what the shard holds. */
+  /** True if the shard had no work, so that the term began on demand. No earlier term has then seen what the shard holds. */
   readonly wasBlank?: boolean;
   /**
-   * Set in a copy that was restored under another domain name. Commits get its mark as `ctx.copyMark`. While it `isHeld`,
-   * no work from the backup may begin, and `holds` is true for the stamps of that work. A release ends the term.
+   * Set in a backup that was restored under another domain name, as for staging. Commits get its mark as `ctx.copyMark`.
+   * While it `isHeld`, no work from the backup may begin, and `holds` is true for the stamps of that work. A release ends
+   * the term.
    */
   readonly copy?:
     | {
@@ -62,7 +66,7 @@ export interface Term<State, Shared, Commit> {
   onConnection?: (connection: Connection) => void;
   /** Called as the replica begins to apply a message or commit. Only note the key here. */
   onApply?: (key: string) => void;
-  /** The shard behind the last of its group. The terms of a group share `confirmed`. */
+  /** One more than the last shard of its group. The terms of a group share `confirmed`. */
   readonly groupEnd: number;
   /** Names an unbroken run of the shard. The terms of one epoch have all that the earlier ones have confirmed. */
   readonly epoch: string;
@@ -74,7 +78,7 @@ export interface Term<State, Shared, Commit> {
 
 /** What the holders' programs have in common: see `ShardLayer.offer`. */
 export interface Agreement {
-  /** Has a name from when all holders offer it until none does. Its value stays as long as any holder offers that. */
+  /** A name is in it from when all holders offer it until none does. Its value stays as long as any holder offers that. */
   readonly agreed: ReadonlyMap<string, string>;
   /** By the ids of the holders' nodes. */
   readonly offers: ReadonlyMap<string, ReadonlyMap<string, string>>;
@@ -94,7 +98,7 @@ export interface LayerPort {
    * After `onError`, as for a lost shard, call the function again to try anew.
    */
   dialer(shard: number, onOpen: (connection: Connection) => void, onError: (error: Error) => void): () => void;
-  /** True if this process has a replica of the shard, and no crash can take back a commit as soon as that applies it. */
+  /** True if this process has a replica of the shard, and a commit that this replica has applied is safe from any crash. */
   appliesSafely(shard: number): boolean;
   /** Calls `then` once this process's watchers of a key have all that is confirmed now. */
   whenWatched(key: string, then: () => void): void;
@@ -111,13 +115,13 @@ export interface LayerPort {
         end: (error?: unknown) => void;
       }
     | undefined;
-  /** Call it when a run first awaits something, and at its end. It names slow ones. `since` is by `Environment.elapsed`. */
+  /** Detects slow methods. Call it when a run first awaits something, and at its end. `since` is by `Environment.elapsed`. */
   timeRun(run: { readonly key: string; readonly method: string; readonly since: number }, isOver: boolean): void;
   /** True if the shards are kept on disk. A process that holds none learns that from the others. */
   isDurable(): boolean;
   /** This process's part of its disk, in bytes: the holders on one machine have equal parts. Infinite if the disk does not tell. */
   diskSpace(): { readonly size: number; readonly free: number };
-  /** Begins the term of a blank shard, if this process coordinates its group. */
+  /** Begins the term of a shard that has had no work, if this process coordinates its group. */
   wake(shard: number): void;
   /** `ctx.shared` of this process's replica of the shard, if it has one. Do not change it. */
   sharedOf(shard: number): unknown;
@@ -125,7 +129,10 @@ export interface LayerPort {
   has(key: string): Promise<boolean>;
   /** As `watch`, for what `ShardLayer.viewOf` gives. A holder that has no such view gives undefined. */
   watch(key: string, view: string): Observable<unknown>;
-  /** Calls `then` as soon as no backup holds this process's sends. A backup that has an effect of `then` has all that is confirmed now. */
+  /**
+   * Calls `then` as soon as no backup pauses this process's sends. So a backup that contains an effect of `then` also
+   * contains all that is confirmed now.
+   */
   whenNotHeld(then: () => void): void;
   /** Asks `runErrand` in any process that has spawned these other actors, perhaps twice. A text says why no answer has come. */
   sendErrand(name: string, cells: Cells, timeout: number): Promise<Cells | string>;
@@ -133,11 +140,11 @@ export interface LayerPort {
   askHolder(node: string, cells: Cells, timeout: number): Promise<Cells | string | undefined>;
   /** The same object until it changes. Undefined while an offer is on its way, and in a process that only calls. */
   agreement(): Agreement | undefined;
-  /** True if these other durable actors had this epoch before a restore, and the domain has nothing of them. */
+  /** True if these other durable actors had this epoch before a restore, and were not restored with the rest. */
   isLeftBehind(name: string, epoch: string): boolean;
-  /** Calls `then` once this process has no part in the shards any more. */
+  /** Calls `then` once this process has stopped taking part in these actors. */
   whenEnded(then: () => void): void;
-  /** Tells for how many milliseconds users' code has computed for a shard. A packed group splits if that stays high. */
+  /** Reports the milliseconds that users' code has computed for a shard. A packed group splits if that load stays high. */
   spend(shard: number, millis: number): void;
 }
 
@@ -159,7 +166,7 @@ export interface KeptMessage {
 export interface LayerMonitor<State = unknown, Shared = unknown> {
   /** What a shard keeps, and the time of its next timer. */
   totals(shared: Shared): Record<'timers' | 'inbox' | 'failed', { count: number; bytes: number }> & { nextAt: number };
-  /** A key's timers or inbox, or the whole shard's failed messages. A store has those by id, and gives them `from` one on. */
+  /** A key's timers or inbox, or the whole shard's failed messages. A store lists those by id, starting at `from`. */
   list(
     shared: Shared,
     box: 'timers' | 'inbox' | 'failed',
@@ -181,7 +188,7 @@ export interface LayerMonitor<State = unknown, Shared = unknown> {
   retries?(shared: Shared): readonly ShownRetry[];
   /** Sentences that `explain` shows in this process. */
   warnings?(): readonly string[];
-  /** The same for each shard of which it has a replica. */
+  /** Sentences for `explain` about what waits in a shard of which this process has a replica. */
   waiting?(shared: Shared): readonly string[];
   /** For the metrics: this process's transactions by outcome, their reruns by cause, and the locks that it coordinates. */
   transactions?(): (Record<'ends' | 'reruns', Readonly<Record<string, number>>> & { locks: number }) | undefined;
@@ -246,13 +253,19 @@ export interface ShardLayer<State, Shared = unknown, Commit = unknown> {
    * shard call it at one position, between two terms. It changes neither argument, and yields after each small step.
    */
   convert?(shared: Shared, states: ReadonlyMap<string, State>): Iterator<void, Shared> | undefined;
-  /** Plain data, or its promise, that only the key's own messages and commits change: see `LayerPort.watch`. `stateOf` gives the key's state, unless a store has it. */
+  /**
+   * Plain data, or its promise, that only the key's own messages and commits change: see `LayerPort.watch`. `stateOf`
+   * gives the key's state, unless a store has it.
+   */
   viewOf?(shared: Shared, key: string, view: string, stateOf?: () => State | undefined): unknown;
-  /** How the views begin that a commit may change, or without one a message. Default: all of its key. */
+  /** The prefixes of the views that a commit may change, or without one a plain message. Default: all views of its key. */
   changedViews?(commit?: Commit): Iterable<string>;
-  /** True if a key, or without one any, may lack what another shard has confirmed. A read then awaits `catchUp`, once. */
+  /**
+   * True if a key, or without one any key, may lack a transaction that another shard has committed. A read then awaits
+   * `catchUp`, once.
+   */
   mayLag?(shared: Shared, key?: string): boolean;
-  /** Resolves when the shard has confirmed all that it lacked at the call. If it rejects, so does the read. */
+  /** Resolves when the shard has confirmed the transactions that it lacked at the call. If it rejects, so does the read. */
   catchUp?(shard: number, key?: string): Promise<void>;
   /** Answers `LayerPort.sendErrand`. After undefined, another process is asked. */
   runErrand?(cells: Cells): Promise<Cells | string | undefined>;
@@ -262,9 +275,15 @@ export interface ShardLayer<State, Shared = unknown, Commit = unknown> {
   onAgreement?(): void;
   /** Turns a state into what `read` and `watch` give. */
   present?(state: State, key: string): unknown;
-  /** Refuses a `dispatch`, `multicast` or `ask` at its sender, by an error. One that is returned is logged, and only rejects promises. */
+  /**
+   * Refuses a `dispatch`, `multicast` or `ask` at its sender, by an error. One that is returned is logged, and only
+   * rejects promises.
+   */
   checkMessage?(message: unknown): Error | undefined;
-  /** May take over a `read`. It resolves with what one of the functions gives, now or earlier: plain data that it need not know. */
+  /**
+   * May take over a `read`, as to replay it. It resolves with a result of `read` or `readingOf`, fresh or stored. Such
+   * results are plain data, and opaque to the layer.
+   */
   intercept?(
     key: string,
     read: () => Promise<unknown>,

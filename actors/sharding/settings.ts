@@ -29,7 +29,7 @@ export interface Settings
   readonly versions: readonly Version<ShardedProps<unknown>>[];
   readonly name: string;
   readonly isHost: boolean;
-  /** It follows the hosts in a process that holds no shards: see node/keeping.ts. */
+  /** A process that holds no shards takes it from the hosts: see node/keeping.ts. */
   isDurable: boolean;
   readonly isImmutable: boolean;
   readonly isPacked: boolean;
@@ -89,7 +89,7 @@ export function settingsOf(
   const isDurable = keepsOnDisk(props.durable, { hasDirectory, suitsDisk: waitsForHolders });
   const settings = {
     ...{ name, initialState, initialStateFunc, snapshotEvery, isHost, layer },
-    // the inspector knows by this very function that keys are no secrets
+    // the inspector compares with `String` to learn that keys are no secrets
     label: label === undefined || label === String ? String : guardedLabel(label),
     versions: versionsIn(name, f, props, {
       stated: [['initialState', 'initialStateFunc'], ['restore'], ['immutable']],

@@ -1,4 +1,4 @@
-/** `spawnSharded`: puts the placement, the shards and this node's part together, and makes the object that users hold. */
+/** `spawnSharded`: spawns this node's member of the placement, wires up its shards, and makes the object that users hold. */
 import type { Ref } from 'nact';
 import { distinctUntilChanged, filter, map, startWith, Subject } from 'rxjs';
 import type { LocalMember } from '../groups/host/local-member.js';
@@ -90,7 +90,7 @@ export function spawnLayered<State, Msg, Answer = unknown>(
   for (const group of addressesOf(name, settings.shards)) {
     if (host.members.has(group) && !host.shards.routes.has(group)) throw new InvalidOption(nameClash(group));
   }
-  // the logs tell of durable shards, so their placement need not wait for a node that is cut off
+  // the placement of durable shards can be rebuilt from their logs, so it need not wait for a node that is cut off
   const waitForHolders = settings.waitsForHolders && !settings.isDurable;
   const apply: typeof applyToPlacement = (state, message, ctx) => {
     applyToPlacement(state, message, ctx);
@@ -102,7 +102,7 @@ export function spawnLayered<State, Msg, Answer = unknown>(
   const onView: typeof placementProps.onView = (state, view, ctx) => {
     const hadHosts = state.hosts.size > 0;
     const next = placementProps.onView?.(state, view, ctx) as typeof state;
-    // it would tell the next hosts that their shards are lost
+    // a script must not keep the placement alive: the next hosts would find their shards lost instead of starting anew
     if (host.options.isScript && !settings.isDurable && hadHosts && next.hosts.size === 0) beginRejoin(placement);
     return next;
   };

@@ -46,7 +46,7 @@ function hashOf(text: string): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 16);
 }
 
-/** The keys of a stored shard are not at hand, so the number of its writes stands for them. */
+/** The keys of a shard on disk are not in memory, so the number of its writes stands for them. */
 function hashOfKeys(parts: readonly Part[]): string {
   return hashOf(
     JSON.stringify(parts.map((part) => servedTablets({ shared: part.shared })[0]?.version ?? [...part.actors.keys()])),

@@ -1,4 +1,7 @@
-/** Finds the tablets of this node from which a copy can begin. A wrong one only costs time: its summary will differ. */
+/**
+ * Finds local data from which a fetch can start, so that only the changes travel. A *tablet* has the rows of one shard. A
+ * wrong candidate only costs time: its checksum will differ.
+ */
 import { hasState } from '../../../lib/member-phase.js';
 import { oldSnapshots } from '../../groups/member/durable/old-snapshots.js';
 import { tabletsIn } from '../../storage/store/keeping/stored-state.js';
@@ -8,7 +11,7 @@ import { knownPlacement, type Sharding } from '../node/sharding.js';
 import type { ShardState } from '../shard/state.js';
 import { splitName } from './loan.js';
 
-/** Takes a tablet, which stays as it is only during the call. `source` is set for one of a parting. */
+/** Takes a tablet, which stays unchanged only during the call. `source` is set for one that a split has frozen. */
 type Take = (shard: number, data: TabletData, source?: string) => void;
 
 /** Gives the candidates for the group that begins at this shard, the best first, and maybe those of other shards. */
@@ -32,7 +35,7 @@ async function takeLogged({ host }: Sharding, { group, number }: LocalShard, tak
   for (const [i, data] of states.flatMap((state) => [...tabletsIn(state).entries()])) {
     const volume = data.base && host.shards.tablets.volumeOf(data.base);
     if (!volume || volume.version < data.version) take(number + i, data);
-    // a snapshot may have writes that the group has lost, and a volume cannot
+    // a snapshot may have writes that the group has lost. The volume on disk cannot, so it is the second candidate
     const base = volume && { ...volume.name, version: volume.version };
     if (base) take(number + i, { version: base.version, base, changes: new Map() });
   }

@@ -1,6 +1,6 @@
 /**
- * The borrower's side, for one shard: a *copy* is a tablet that no member has yet. It follows a loan by its changes, or
- * is made from all its rows.
+ * The receiver's side, for one shard: a *copy* is a tablet of rows that no member uses yet. It catches up with a donor's
+ * snapshot by applying changes, or is filled with all rows. A *volume* is a tablet's storage on disk.
  *
  * Invariant: a copy writes only to a volume that it has created. Any other belongs to a log that may still be needed.
  */
@@ -14,7 +14,7 @@ import { isSameSummary } from '../../storage/store/volumes/summary.js';
 import { DiskFailed } from '../../storage/disk/disk-failed.js';
 import type { Batch, Head } from './questions.js';
 
-/** A smaller tablet is not worth a volume's syncs while a group may wait. */
+/** A smaller tablet stays in memory: a volume's syncs would cost too much while the group may be waiting. */
 const smallBytes = 32 * 1024;
 
 /** What a copy needs of its fetch. */
@@ -22,9 +22,9 @@ export interface CopyOwner {
   readonly group: string;
   /** True while the group's writes wait for the fetch. */
   readonly isUrgent: boolean;
-  /** Hears of the bytes that were copied. Throws if the fetch is not to go on. */
+  /** Reports the bytes that were copied. Throws if the fetch was cancelled. */
   advance(bytes: number): void;
-  /** Runs a job that fills a volume, when few others do. Rejects as soon as the fetch is not to go on. */
+  /** Runs a job that fills a volume, under a limit of concurrency. Rejects as soon as the fetch is cancelled. */
   inTurn<Result>(job: () => Promise<Result>): Promise<Result>;
 }
 
@@ -38,11 +38,11 @@ export class Copy {
   source: string | undefined;
   #own: Volume | undefined;
   #release: (() => void) | undefined;
-  /** Its share of the room. */
+  /** The bytes that it takes of the node's memory budget for fetches. */
   #bytes = 0;
   /** After a pull that has broken off, it may have writes up to this version. */
   #newest = 0;
-  /** True once it has found no room. */
+  /** True once that budget was exhausted. It then writes each batch to disk. */
   #writesThrough = false;
 
   constructor(
@@ -61,7 +61,10 @@ export class Copy {
     return flushed !== undefined && Math.max(flushed, this.data.version, this.#newest) <= version;
   }
 
-  /** Takes the changes up to a head. False if that does not give the donor's rows; the copy is useless then. */
+  /**
+   * Applies the changes up to the donor's version. False if that does not give the donor's rows; the copy is useless
+   * then.
+   */
   async follow({ version }: Head, pull: Pull): Promise<boolean> {
     const { data } = this;
     this.source = undefined;
@@ -84,7 +87,7 @@ export class Copy {
     return false;
   }
 
-  /** Gives an empty copy all rows. False if they do not have the donor's summary. */
+  /** Gives an empty copy all rows. False if they do not match the donor's checksum. */
   fill(head: Head, pull: Pull): Promise<boolean> {
     return head.bytes < smallBytes ? this.#fill(head, pull) : this.owner.inTurn(() => this.#fill(head, pull));
   }

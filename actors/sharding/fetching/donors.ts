@@ -13,7 +13,7 @@ function isPlaced(sharding: Sharding, shard: LocalShard): boolean {
   return isAssigned(slotFor(sharding, state, shard), sharding.host.incarnation.id);
 }
 
-/** A member that has lost its place may get it again, until node/members.ts ends it. */
+/** True if this node needs the rows. An unassigned member still does, since it may be assigned again before it is ended. */
 export function needsRows(sharding: Sharding, shard: LocalShard): boolean {
   const { member } = shard;
   if (sharding.end) return false;
@@ -22,7 +22,7 @@ export function needsRows(sharding: Sharding, shard: LocalShard): boolean {
 
 /**
  * The holders, or only the `chosen` node while that is there. Undefined while this node has to wait for the placement.
- * A child that gathers has no donors: it serves nothing yet, and its members have its rows.
+ * The child of a split has no donors until it serves: its members have its rows from the parent.
  */
 export function donorsOf(sharding: Sharding, shard: LocalShard, chosen?: NodeId): NodeId[] | undefined {
   const { host } = sharding;

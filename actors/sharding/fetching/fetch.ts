@@ -1,4 +1,7 @@
-/** The borrower's side, for one group: a *fetch* has its copies, from the first loan until a member has them. */
+/**
+ * The receiver's side, for one group: a *fetch* owns the copies of its shards' rows, from the first round until a member
+ * takes them.
+ */
 import { must } from '../../../lib/assert.js';
 import { Semaphore } from '../../storage/semaphore.js';
 import type { TabletData } from '../../storage/store/tablet-types.js';
@@ -14,7 +17,7 @@ import type { Asker, Batch, Head, Offer } from './questions.js';
 const tabletsMax = 8;
 /** The log tells of a fetch after so many bytes, or so many milliseconds. */
 const progress = { bytes: 32e6, millis: 5000 };
-/** A prefetch rests at most so many milliseconds for a split. */
+/** A prefetch pauses at most so many milliseconds for a split. */
 const restMillisMax = 1000;
 
 /** One fetch. */
@@ -25,13 +28,13 @@ export class Fetch implements CopyOwner {
   isUrgent = false;
   /** The catch-up that runs. */
   #running: { readonly asker: Asker; readonly onStep: (bytes: number) => void } | undefined;
-  /** What the log has last told. */
+  /** The progress that was last logged. */
   #told: { readonly bytes: number; readonly at: number };
   /** By shard, the best first. */
   readonly #copies = new Map<number, Copy[]>();
   /** Its steps run one after the other. */
   readonly #steps = new Semaphore(1);
-  /** The children for which it has last rested, and until when it may. */
+  /** The splits for which it has last paused, and until when it may. */
   #rest = { children: '', end: 0 };
 
   constructor(
@@ -42,7 +45,10 @@ export class Fetch implements CopyOwner {
     this.#told = { bytes: 0, at: sharding.host.runtime.now() };
   }
 
-  /** Brings its copies to the heads of a loan, and resolves with them. After a rejection another loan can go on. */
+  /**
+   * Brings its copies up to a donor's snapshot, and resolves with them. After a rejection it can resume from another
+   * snapshot.
+   */
   catchUp(asker: Asker, offer: Offer, onStep: (bytes: number) => void): Promise<TabletData[]> {
     return this.#steps.run(async () => {
       this.#running = { asker, onStep };
@@ -73,7 +79,7 @@ export class Fetch implements CopyOwner {
     return permits.run(run, must(this.#running, 'a catch-up').asker.signal);
   }
 
-  /** See `Copy.settle`. */
+  /** Writes the copies' buffered changes to disk. */
   settle(): Promise<void> {
     return this.#steps.run(async () => {
       for (const [copy] of this.#copies.values()) await copy?.settle();
@@ -150,7 +156,10 @@ export class Fetch implements CopyOwner {
     placement.log.info(`${share} of '${this.group}' have arrived`);
   }
 
-  /** Calls wait while a child gathers. Its many syncs are not to queue behind rows for which nobody waits. */
+  /**
+   * True while a prefetch pauses for a split. Calls wait for the new group, so its syncs must not queue behind background
+   * work.
+   */
   #restsFor(asker: Asker): boolean {
     const { sharding } = this;
     const slots = knownPlacement(sharding)?.slots ?? [];

@@ -1,4 +1,4 @@
-/** Lends the rows of this node's groups to nodes that are about to join them. */
+/** The donor's side of a prefetch: serves snapshots of this node's rows to nodes that are about to join their groups. */
 import { must } from '../../../lib/assert.js';
 import type { NodeId } from '../../../lib/ids.js';
 import { mayEnter } from '../../groups/host/callbacks/authorizing.js';
@@ -9,7 +9,10 @@ import type { ShardState } from '../shard/state.js';
 import { Loan } from './loan.js';
 import { answerAt, type Brake, isPresent, type Offer } from './questions.js';
 
-/** Answers a group's name with an offer; or with null if the asker should just join. A node has one loan of a group. */
+/**
+ * Answers a group's name with the offer of a snapshot, or with null if the asker should just join. A new snapshot
+ * replaces the asker's last one of that group.
+ */
 export function lendRows(sharding: Sharding): void {
   const { host, shards, settings, rounds } = sharding;
   const loans = new Map<Loan, LocalShard>();

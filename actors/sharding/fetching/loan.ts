@@ -1,4 +1,7 @@
-/** The donor's side: a *loan* is the frozen tablets of a group, from which one other node pulls. */
+/**
+ * The donor's side: a *loan* is a snapshot of a group's rows, with one tablet for each shard, from which one *borrower*
+ * pulls.
+ */
 import { must } from '../../../lib/assert.js';
 import type { NodeId } from '../../../lib/ids.js';
 import type { Host } from '../../groups/host/host.js';
@@ -33,7 +36,7 @@ interface Lent {
   batches?: AsyncIterator<Batch, Batch>;
 }
 
-/** The source of a split's parting. */
+/** Names the state that a split has frozen, so that donor and borrower can tell that they share it. */
 export function splitName(epoch: string | undefined, position: number | undefined): string {
   return JSON.stringify([epoch, position]);
 }
@@ -109,7 +112,7 @@ export class Loan implements RowLoan {
     if (question.kind === 'begin') {
       const pages = question.since === null ? allOf(lent.frozen) : lent.frozen.changesSince(question.since);
       if (!pages) return null;
-      // damage could hide a change on disk
+      // the checksum is skipped only if all changes are in memory, since damage could hide one on disk
       const isSure = question.isPast && (question.since ?? -1) >= (lent.base?.version ?? 0);
       const summary = async (): Promise<Summary | 'needless'> => (isSure ? 'needless' : lent.frozen.summary());
       lent.batches = batchesOf(summary, pages, Math.min(batchBytesMax, host.options.messageBytesMax / charBytes));
@@ -119,8 +122,8 @@ export class Loan implements RowLoan {
 }
 
 /**
- * True if a member beside this donor and the asker has said in this view that its disk has the state (rule P2). The end of
- * its transfer proves nothing: it may have failed. Only joiners give up, so no answer depends on an earlier one.
+ * True if a member other than this donor and the asker has acknowledged in this view that its disk has the state. The end
+ * of its transfer proves nothing: it may have failed. Only joiners abort, so no answer depends on an earlier one.
  */
 function hasSecondCopy({ incarnation: { core, id } }: Host, name: string, asker: NodeId): boolean {
   const group = core?.groups.get(name);
@@ -157,7 +160,10 @@ async function* batchesOf(
   return { changes, summary: await summary() };
 }
 
-/** Rejects if the rows do not have their summary. The word of a borrower is not enough to give a store up. */
+/**
+ * Rejects, and fails the store, if the rows do not match their checksum. A borrower's complaint alone is not enough for
+ * that.
+ */
 async function verify(host: Host, { frozen, base }: Lent): Promise<null> {
   let sum = emptySummary;
   for await (const rows of pagesOf(frozen)) sum = summaryOf(rows, sum);

@@ -1,11 +1,15 @@
 /**
- * Says when a joiner lacks *little*. A *setback* is a slow round that has not halved the rest, or a join that was given up.
- * The first ones brake the group's commits, and later ones make the joiner less strict. Both have a limit.
+ * Decides when a prefetch has converged, so that its node may join. A *setback* is a slow round that has not halved what
+ * is left, or an aborted join. The first setbacks throttle the group's commits, and later ones let the join block the
+ * group for longer. Both have a limit.
  */
 
-/** So many bytes are little, however long they take. */
+/** A round with fewer bytes is the last, however long it takes. */
 const restBytes = 256 * 1024;
-/** By setbacks: the least time of a round of commits, and the longest of a last round of fetching. In milliseconds. */
+/**
+ * By the number of setbacks: the least duration of a round of commits, and the longest of a last round of fetching. In
+ * milliseconds.
+ */
 const stages = [
   { brake: 0, round: 250 },
   { brake: 10, round: 250 },
@@ -14,9 +18,9 @@ const stages = [
   { brake: 160, round: 1000 },
   { brake: 160, round: 4000 },
 ] as const;
-/** A join may take twice as long as that round, and always so long. */
+/** A join may take twice as long as the stage's last round, and at least so many milliseconds. */
 const joinMillisMin = 1000;
-/** A joiner renews its brake as rows arrive. So one that hangs or dies slows nobody for long. */
+/** The throttle is a lease that a joiner renews as rows arrive. So one that hangs or dies slows nobody for long. */
 const leaseMillis = { renewal: 500, whole: 2000 };
 
 /** A holder's throttle on one group's commits. Joiners ask for it, and it expires like a lease unless they renew it. */
@@ -45,7 +49,7 @@ export class Pace {
   #bytes = Infinity;
   #brakedAt = -Infinity;
 
-  /** True if no stage has helped. */
+  /** True if the group writes faster than this node fetches, at all stages. */
   get isOutrun(): boolean {
     return this.#setbacks >= stages.length;
   }
@@ -63,7 +67,7 @@ export class Pace {
     return isLast;
   }
 
-  /** True if a join that has come so far has more than little to fetch. */
+  /** True if a join that has fetched so much, for so long, should be aborted. */
   isOverdue(bytes: number, millis: number): boolean {
     return bytes >= restBytes && millis > Math.max(joinMillisMin, 2 * this.#stage.round);
   }
@@ -72,7 +76,7 @@ export class Pace {
     this.#setbacks += 1;
   }
 
-  /** The brake to ask for now, or 0. One that has not helped ends. */
+  /** The throttle to ask for now, in milliseconds, or 0. It is not renewed once all stages have failed. */
   takeBrake(now: number): number {
     if (this.isOutrun || now < this.#brakedAt + leaseMillis.renewal) return 0;
     this.#brakedAt = now;

@@ -1,7 +1,8 @@
 /**
- * Questions from one node to another about rows. Each end has an address of its own in the node's `LayerExchange`.
+ * The request-reply protocol by which a node pulls rows from a donor. Each end has an address in the node's
+ * `LayerExchange`.
  *
- * Invariant: a node sends rows only as the answer to a question, so the asker sets the pace.
+ * Invariant: a node sends rows only in reply to a request, so the receiver controls the flow.
  */
 import type { NodeId } from '../../../lib/ids.js';
 import type { Host } from '../../groups/host/host.js';
@@ -12,17 +13,17 @@ import type { Change, Summary } from '../../storage/store/volume.js';
 
 /** The pause while a node takes no more messages, in milliseconds. */
 const retryMillis = 10;
-/** The longest wait for an answer. On a slow link it begins anew with each answer that may have been queued before. */
+/** The timeout of a request. It restarts with each reply that may have been queued ahead, since the link may just be slow. */
 const answerMillisMax = 30_000;
 
-/** A tablet of a loan. Its size is an estimate. */
+/** The version of one shard's rows in a donor's snapshot, and an estimate of their size. */
 export interface Head {
   readonly shard: number;
   readonly version: number;
   readonly bytes: number;
 }
 
-/** The tablets that a donor has frozen, in the order of `tabletsIn`. */
+/** Describes a donor's snapshot, which is called a *loan*. `heads` are in the order of `tabletsIn`. */
 export interface Offer extends Descent {
   /** The address of the loan. */
   readonly ticket: number;
@@ -30,9 +31,9 @@ export interface Offer extends Descent {
 }
 
 /**
- * What a loan answers. `begin` starts the changes after a version, or all rows. `doubt` says that all rows have not had
- * the summary. `isPast` says that the asker's copy is from one of the loan's pasts. `spare` asks whether the group has
- * its state twice without the asker.
+ * The requests to a loan. `begin` starts the changes after a version, or all rows; with `isPast`, the asker's copy is a
+ * known ancestor of the snapshot. `doubt` says that a full copy has failed the checksum. `spare` asks whether the group
+ * has two replicas without the asker.
  */
 export type LoanQuestion =
   | { readonly kind: 'begin'; readonly shard: number; readonly since: number | null; readonly isPast?: boolean }
@@ -40,7 +41,7 @@ export type LoanQuestion =
   | { readonly kind: 'spare' }
   | { readonly kind: 'close'; readonly failure: string | undefined };
 
-/** Asks a holder to let each round of a group's commits take so long, for a moment. */
+/** Asks a holder to throttle a group for a moment: each round of commits is to take at least `millis`. */
 export interface Brake {
   readonly group: string;
   readonly millis: number;
@@ -49,14 +50,17 @@ export interface Brake {
 /** Some changes of a tablet. The answer is null instead if the changes are forgotten. */
 export interface Batch {
   readonly changes: readonly (readonly [key: string, change: Change])[];
-  /** Only in the last. A summary takes a read for each change of the tablet, so it is left out if nothing can differ. */
+  /**
+   * The checksum, only in the last batch. It costs a read for each change of the tablet, so it is left out if nothing can
+   * differ.
+   */
   readonly summary?: Summary | 'needless';
 }
 
 /** The name of sharded actors, or a number from `LayerExchange.nextNumber`. */
 type Address = string | number;
 
-/** No actors have such a name. */
+/** The address on the wire. Its prefix keeps it apart from all names of actors. */
 function spelled(address: Address): string {
   return `\0${JSON.stringify(address)}`;
 }
@@ -75,7 +79,7 @@ function post(host: Host, to: NodeId, address: Address, frame: readonly unknown[
   attempt();
 }
 
-/** Sends a brake to the sharded actors of this name, and waits for no answer. */
+/** Sends a request for a throttle to the sharded actors of this name, and waits for no answer. */
 export function postBrake(host: Host, holder: NodeId, name: string, brake: Brake): void {
   post(host, holder, name, [0, brake]);
 }

@@ -1,8 +1,9 @@
 /**
- * The rows that one group of shards takes in at this node: see docs/internals/store/transfers.md. A *prefetch* pulls them
- * before the member joins, so the group waits only for what was written since.
+ * State transfer of one group's stored rows to this node: see docs/internals/store/transfers.md. A *prefetch* pulls them
+ * from a *donor* in rounds, like the pre-copy of a live migration. The member joins afterwards, so the group's writes
+ * wait only for what was written since.
  *
- * Invariant: while a donor exists, a member is in its group without the rows only if it lacks little: see pace.ts.
+ * Invariant: while a donor exists, a member is in its group without the rows only if few are left to fetch: see pace.ts.
  */
 import { Backoff } from '../../../lib/backoff.js';
 import type { NodeId } from '../../../lib/ids.js';
@@ -22,16 +23,19 @@ import { Loan } from './loan.js';
 import { Pace } from './pace.js';
 import { Asker, type Offer, postBrake } from './questions.js';
 
-/** The pause after this node has stood back. It doubles, since each try may fail the whole store, or slow the group. */
+/**
+ * The backoff after this node's disk has failed, or the writes have outrun its fetch. It doubles, since each try may fail
+ * the whole store, or slow the group.
+ */
 const backOffMillis = { first: 5000, most: 300_000 };
 /** The pause after a donor has failed, and the failures after which the log warns. */
 const donorPauseMillis = 1000;
 const quietFailures = 10;
-/** A group that splits still lends its child's rows too. A prefetch waits so long for the end of that. */
+/** During a split the parent would send its child's rows too. A prefetch waits up to so long for the split to end. */
 const partingMillisMax = 3000;
 const outrun = 'its writes outrun this node; write less, or use a faster link or disk';
 
-/** Lets the groups of these actors lend and fetch rows, if they can have any. */
+/** Sets up the transfers of rows, on the hosts of durable objects. No other actors have rows. */
 export function transferRows(sharding: Sharding): void {
   const { settings, shards, rounds } = sharding;
   if (!settings.layer || !settings.isDurable || !settings.isHost) return;
@@ -43,16 +47,16 @@ export function transferRows(sharding: Sharding): void {
 
 class Transfers implements RowTransfers {
   #fetch: Fetch | undefined;
-  /** The pull that runs, or whose copies wait for the rest of their state. */
+  /** The pull that runs, or whose rows have arrived and wait for the rest of the group's state. */
   #pull: { readonly asker: Asker; readonly isOver: () => boolean } | undefined;
-  /** The fetches whose copies are in the member's mailbox. Its end empties that. */
+  /** The fetches whose rows wait in the member's mailbox. They are released if the member ends first. */
   readonly #taken = new Set<Fetch>();
   #prefetching: Promise<boolean> | undefined;
-  /** Returns the loan of the last round. Until then its donor forgets no later change. */
+  /** Releases the donor's snapshot of the last round. Until then the donor keeps all later changes, for the next round. */
   #returnLoan: (() => void) | undefined;
-  /** The donor of a join that was given up, until it fails. The placement may not know it as a holder yet. */
+  /** The donor of an aborted join, which is used until it fails. The placement may not list it as a holder yet. */
   #chosen: NodeId | undefined;
-  /** When a prefetch has first met the current split. */
+  /** When the prefetch began to wait for the current split. */
   #partingSince: number | undefined;
   #pace = new Pace();
   readonly #backoff = new Backoff(backOffMillis.first, backOffMillis.most);
@@ -87,7 +91,7 @@ class Transfers implements RowTransfers {
         (copies) => void (tablets = copies),
         (error: unknown) => void (error instanceof DiskFailed && !isOver() && onFailure(error)),
       )
-      // a donor that is gone gets no word, and the next view names another
+      // a donor that has gone is not told, and the next view names another
       .then(() => asker.close(offer));
     const take: Borrowing['take'] = () => {
       if (!tablets || this.#pull?.asker !== asker) return undefined;
@@ -135,14 +139,14 @@ class Transfers implements RowTransfers {
     return { asker, fetch: this.#fetch };
   }
 
-  /** Takes the steps of a join. If much turns out to be left, the member leaves, and a prefetch goes on with the copies. */
+  /** Returns the progress callback of a join. If much is left to fetch, the member leaves, and a prefetch continues. */
   #watchJoin(asker: Asker, { ticket }: Offer, isComplete: () => boolean): (bytes: number) => void {
     const { sharding, shard } = this;
     const { runtime } = sharding.host;
     const since = runtime.now();
     let moved = 0;
     let isAsking = false;
-    // a group that resumes is not to begin with one disk
+    // a resuming group must not be left with one disk, so the donor is asked whether it has a second replica
     const askDonor = async (): Promise<void> => {
       isAsking = true;
       const isSpare = await asker.ask<boolean>(ticket, { kind: 'spare' }).catch(() => false);
@@ -187,7 +191,7 @@ class Transfers implements RowTransfers {
     return donorsOf(this.sharding, this.shard, this.#chosen);
   }
 
-  /** See `RowTransfers.prefetch`. No number of rounds or failures ends it. */
+  /** Fetches in rounds, and retries without limit. Resolves with true when a member may join, or false if none is wanted. */
   async #prefetch(): Promise<boolean> {
     let donor: NodeId | undefined;
     try {
@@ -215,7 +219,10 @@ class Transfers implements RowTransfers {
     }
   }
 
-  /** Warns if the writes outrun this node. Without a spare host it keeps its copies, and joins at the next lull. */
+  /**
+   * True if the writes outrun this node, and a spare host could take its place. Without one it goes on, and joins at a
+   * lull.
+   */
   #makesWay(): boolean {
     if (!this.#pace.isOutrun) return false;
     this.#note('warn', outrun);
@@ -242,7 +249,7 @@ class Transfers implements RowTransfers {
     this.#keepLoan(undefined);
   }
 
-  /** This node cannot take the rows now. It waits, and the placement prefers other hosts meanwhile. */
+  /** Backs off, since this node cannot take the rows now. The placement prefers other hosts meanwhile. */
   #standBack(): Promise<void> {
     const { sharding, shard } = this;
     const millis = this.#backoff.next();
@@ -278,7 +285,7 @@ class Transfers implements RowTransfers {
     this.#returnLoan = giveBack;
   }
 
-  /** Resolves with true if little is left. */
+  /** One round of a prefetch. Resolves with true if so little is left that the member may join. */
   async #round(donor: NodeId): Promise<boolean> {
     const { host, settings } = this.sharding;
     const { incarnation, runtime } = host;
@@ -301,7 +308,7 @@ class Transfers implements RowTransfers {
     }
   }
 
-  /** Any holder may be the coordinator. */
+  /** Asks for a throttle on the group's commits if one is due. It goes to all holders, since any may be the coordinator. */
   #brake(): void {
     const { host, settings } = this.sharding;
     const { group } = this.shard;

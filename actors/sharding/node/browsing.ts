@@ -29,7 +29,7 @@ import { nextRound } from '../../groups/host/runtime/run-loop.js';
 import type { LayerBrowser } from '../layer-browser.js';
 
 type Args<Action extends keyof BrowsingActions> = BrowsingActions[Action]['args'];
-/** The letters of objects have these fields too. */
+/** A waiting send or timer of an object. */
 type Letter = KeptMessage & { readonly journal?: string; readonly repeat?: readonly number[] };
 
 /** The failed messages of a key are looked for among so many of its shard. */
@@ -46,7 +46,7 @@ function some<Item>(all: readonly Item[]): Some<Item> {
   return { items: all.slice(0, listedMax), hasMore: all.length > listedMax };
 }
 
-/** The round trip mends half a surrogate pair, which no message can hold. */
+/** Cuts a text. The round trip through UTF-8 replaces half a surrogate pair, which no message can hold. */
 function shortened(text: string): string {
   return Buffer.from(text.slice(0, charsMax.item)).toString();
 }
@@ -64,7 +64,7 @@ export function troublesOf(sharding: Sharding): Troubles {
   };
 }
 
-/** That of one type at one node. */
+/** Answers for the actors of one name at one node. */
 export class Browsing {
   constructor(private readonly sharding: Sharding) {}
 
@@ -214,7 +214,7 @@ export class Browsing {
   }
 }
 
-/** One key more than a page has. */
+/** The first matching keys in sorted order: one more than a page, which shows whether another page follows. */
 function firstKeys(keys: Iterable<string>, from: string, prefix: string): string[] {
   let found: string[] = [];
   let last: string | undefined;

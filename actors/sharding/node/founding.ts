@@ -1,7 +1,7 @@
 /**
- * The state with which a group begins if no member has one (rule Z16).
+ * The initial state of a group of shards that no member has a state of: empty, or the half that a split has cut off.
  *
- * Invariant: it never begins empty, in a way that counts, while the group before it may have its shards.
+ * Invariant: a group never serves from an empty state while the preceding group may still hold its shards.
  */
 import { isJoined } from '../../../lib/member-phase.js';
 import { nextRound } from '../../groups/host/runtime/run-loop.js';
@@ -15,13 +15,13 @@ import type { LocalShard } from './local-shard.js';
 import { currentPlacement, historyOf, knownPlacement, type Sharding, until } from './sharding.js';
 import { adoptVersion } from '../../groups/member/versions/switching.js';
 
-/** A founder that waits looks again this often, in milliseconds. */
+/** While the initial state is undecided, the founding member polls this often, in milliseconds. */
 const pollMillis = 50;
 
 /** The `initialStateFunc` of the group that begins at this shard. */
 export function foundingState(sharding: Sharding, shard: LocalShard): ShardState | Promise<ShardState> {
   const state = knownPlacement(sharding);
-  // a member may outlast its placement, and the next has no table until a host has reported
+  // after a restart of the placement, the groups' ranges are unknown until a host has reported
   const isKnown = state?.terms !== undefined || !sharding.settings.isPacked;
   if (state && isKnown && state.name === undefined) return withStores(sharding.settings, emptyShard());
   return foundInTable(sharding, shard);
@@ -45,18 +45,18 @@ async function foundInTable(sharding: Sharding, shard: LocalShard): Promise<Shar
   adoptVersion(member, source.version);
   const child = await childOf(source.parting, () => nextRound(host.runtime.scheduler));
   if (!source.isGivenUp) return child;
-  // a child that is given up may have served, so its run is broken
+  // a lost child may have served writes that this copy lacks, so it does not continue its parent's epoch
   for (const part of partsOf(child)) delete part.firstEpoch;
   return { ...child, parentEpoch: undefined };
 }
 
-/** `none`: this member cannot begin the group. */
+/** Where the initial state comes from: the parent's frozen half, or an empty state. `none`: another node must found it. */
 type Source =
   | { readonly parting: Parting; readonly version: number; readonly isGivenUp: boolean }
   | ShardState
   | 'none';
 
-/** Undefined while that is not clear. */
+/** Undefined while the placement or the parent's replica does not show the source yet. */
 function sourceOf(sharding: Sharding, { slots, name }: PlacementState, first: number): Source | undefined {
   const { host, settings, shards } = sharding;
   const { phase, recorded, isGathering } = slots[first] as Slot;
@@ -64,7 +64,7 @@ function sourceOf(sharding: Sharding, { slots, name }: PlacementState, first: nu
   if (phase === 'inside') return 'none';
   const length = nextOf(slots, first) - first - 1;
   const empty = { ...emptyShard(), ...(settings.isPacked && { others: Array.from({ length }, emptyPart) }) };
-  // the record fences such a state (rule Z6)
+  // a group that has served has a recorded epoch, so an empty state is fenced and does no harm
   if (first === 0 || (recorded && !isGathering)) return empty;
   const before = shards[firstOf(slots, first - 1)] as LocalShard;
   const parent = parentOf(slots, first);

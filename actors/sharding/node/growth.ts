@@ -1,6 +1,6 @@
 /**
- * Splits the groups that have outgrown one process (rule Z18). A group's oldest holder weighs its changed shards, a few at a
- * time. Its coordinator adds up the time in users' code. Without messages this runs no timer.
+ * Splits the groups that have outgrown one process. A group's oldest holder estimates the sizes of its changed shards, a
+ * few at a time. Its coordinator adds up the time in users' code. Without messages this runs no timer.
  */
 import { timersMax } from '../../../lib/limits.js';
 import { sizeOf } from '../../storage/codec/snapshot.js';
@@ -15,13 +15,13 @@ import { splitGroup } from './splits.js';
 /** A group of this size takes about a second to reach a new holder. */
 const groupBytesMax = 32 * 1024 * 1024;
 /**
- * Stored rows move beside the traffic, and few groups are quicker than many. So they split a group early only while that
- * spreads them over more hosts.
+ * Rows on disk are transferred in the background, and few groups are quicker than many. So they split a group at the
+ * lower limit only while that spreads them over more hosts.
  */
 const storedBytesMax = { spreading: 64 * 1024 * 1024, otherwise: 4 * 1024 * 1024 * 1024 };
-/** Fewer stored bytes reach a spare host so soon that no restart is waited for. */
+/** Below so many bytes on disk, a new replica is so cheap that the placement does not wait for a host to restart. */
 const bulkBytesMin = 4 * 1024 * 1024;
-/** The time between two reviews in milliseconds, and about the bytes that each weighs. */
+/** The time between two reviews in milliseconds, and about how many bytes each may measure. */
 const reviewMillis = 1000;
 const reviewBytes = 4 * 1024 * 1024;
 /** A group is busy if users' code takes this share of the time, in so many reviews in a row. */
@@ -31,14 +31,14 @@ const hotShare = 3 / 4;
 /** So many groups for each host spread the work evenly enough. */
 const groupsPerHost = 2;
 
-/** The watch of one node. */
+/** Monitors the size and the load of the groups at one node. */
 export class Growth {
-  /** By shard: its size when it was last weighed, and its milliseconds since the last review. */
+  /** By shard: its last measured size, and its milliseconds since the last review. */
   readonly #bytes: number[] = [];
   #spent: number[] = [];
-  /** The shards to weigh, in their turn. */
+  /** The queue of shards to measure. */
   readonly #changed = new Set<number>();
-  /** What the reviews may weigh. A large shard makes it negative. */
+  /** A token bucket of bytes to measure. A large shard makes it negative. */
   #credit = 0;
   /** The reviews in a row in which each group was busy. */
   #streaks = new Map<LocalShard, number>();
@@ -53,7 +53,7 @@ export class Growth {
     if (!this.#isDue) this.#reviewLater();
   }
 
-  /** See `LayerPort.spend`. */
+  /** Adds to the time that users' code has spent in a shard. */
   spend(shard: number, millis: number): void {
     this.#spent[shard] = (this.#spent[shard] ?? 0) + millis;
     if (!this.#isDue) this.#reviewLater();
@@ -137,7 +137,10 @@ export class Growth {
   }
 }
 
-/** True if this node stores so many rows of the actors that a host which goes leaves vacancies (rule Z4). */
+/**
+ * True if this node stores so many rows that the placement should wait for a restarting host, rather than copy its
+ * shards.
+ */
 export function hasBulk({ heads }: Sharding): boolean {
   return sumOf(heads.filter(historyOf).map(({ member }) => storedBytesOf(member))) >= bulkBytesMin;
 }

@@ -1,18 +1,18 @@
 /**
- * Small shards that have resumed from one disk go to the other hosts all at once (rule Z4). At the placement's pace the
- * many changes of views would cost more than the states.
+ * Speeds up a restart: all hosts join a small shard as soon as it has resumed from one disk. The placement would assign a
+ * few shards at a time, and the many view changes would cost more than the state transfers.
  *
- * Invariant: a host only joins early what the placement is bound to give it, since every host gets every shard.
+ * Invariant: a host joins early only while there are at most `replicas` hosts, so the placement is bound to assign it.
  */
 import { sizeOf } from '../../storage/codec/snapshot.js';
 import { activeHosts, isAssigned, type PlacementState, type Report, type Slot } from '../placement/state.js';
 import type { LocalShard } from './local-shard.js';
 import type { Sharding } from './sharding.js';
 
-/** A shard is small if it has less than its share of about so many bytes. */
+/** A shard is small if its state is below so many bytes, divided by the number of shards. */
 const bytesMax = 16 * 1024 * 1024;
 
-/** The small ones among the shards that this news brings back with too few members. */
+/** The small shards for which this report names the first holder after a restart, and that have too few members. */
 export function smallAmong({ shards }: Sharding, { slots, terms }: PlacementState, news: Report['shards']): number[] {
   const share = bytesMax / shards.length;
   return news.flatMap(([number, status]) => {
@@ -23,7 +23,7 @@ export function smallAmong({ shards }: Sharding, { slots, terms }: PlacementStat
   });
 }
 
-/** The slot that this node follows. Once the node is assigned, or may never be, that is the placement's again. */
+/** The shard's entry in the placement. During an early join, this node is added to it as if it were assigned. */
 export function slotFor({ host }: Sharding, state: PlacementState, shard: LocalShard): Slot {
   const node = host.incarnation.id;
   const slot = state.slots[shard.number] as Slot;

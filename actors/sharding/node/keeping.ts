@@ -5,7 +5,7 @@ import { storedGroups } from '../../groups/admin/deleting.js';
 import type { PlacementState } from '../placement/state.js';
 import { knownPlacement, type Sharding } from './sharding.js';
 
-/** What the hosts have agreed on, or else what the domain has stored. Undefined for actors that are new. */
+/** Whether the shards are durable, by the placement or else by the domain's stored groups. Undefined for new actors. */
 export function keptOnDisk({ host, settings }: Sharding, { terms }: PlacementState): boolean | undefined {
   if (terms) return terms.isDurable;
   return rangesOf(storedGroups(host)).some(({ name }) => name === settings.name) || undefined;
@@ -17,7 +17,7 @@ export function followHosts(sharding: Sharding, state: PlacementState): void {
   if (!settings.isHost) settings.isDurable = keptOnDisk(sharding, state) ?? settings.isDurable;
 }
 
-/** See `LayerPort.diskSpace`. */
+/** This process's share of its disk, in bytes. The hosts on one machine have equal shares. */
 export function diskSpaceOf(sharding: Sharding): { size: number; free: number } {
   const { host, settings } = sharding;
   const path = host.disk?.folder.path;

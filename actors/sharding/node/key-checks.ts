@@ -1,4 +1,4 @@
-/** The oldest holder of a shard checks in the background that the states of changed keys can be sent (rule Z8). */
+/** The oldest holder of a shard checks in the background that changed states can be serialized, and warns of the others. */
 import { setRecent } from '../../../lib/lists.js';
 import { described, unsendableOf } from '../shard/unsendable-keys.js';
 import { partOf, shardFor, type Sharding } from './sharding.js';

@@ -10,7 +10,7 @@ import type { PlacementMessage } from '../placement/state.js';
 import { KeyCounts } from '../shard/key-counts.js';
 import { currentPlacement, knownPlacement, labelOf, shardFor, type Sharding } from './sharding.js';
 
-/** A count lasts this long, and by chance up to `millisPerHost` more for each host, so that the hosts take turns. */
+/** A count lasts this long, plus a random jitter of up to `millisPerHost` for each host, which spreads the reports out. */
 const countMillis = 5000;
 const millisPerHost = 30;
 /** A key with fewer messages a second is not busy. */
@@ -61,12 +61,12 @@ export class KeyMeter {
   }
 }
 
-/** The time that a host adds between its reports, since each goes to all. */
+/** The time that a host adds between its reports. It grows with the number of hosts, since each report is a multicast. */
 export function spreadMillis(sharding: Sharding): number {
   return millisPerHost * (knownPlacement(sharding)?.hosts.size ?? 0);
 }
 
-/** Sends a report that is only for people, if that is possible now. */
+/** Sends a diagnostic report to the placement, at best effort. */
 export function tellPlacement(sharding: Sharding, report: PlacementMessage): void {
   const { ref, stream, log } = sharding.placement;
   try {

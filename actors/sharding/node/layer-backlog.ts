@@ -12,7 +12,7 @@ import type { LocalShard } from './local-shard.js';
 import type { Sharding } from './sharding.js';
 import type { LocalMember } from '../../groups/host/local-member.js';
 
-/** Adding up takes time. So totals may be a second old for each so many messages in all shards. */
+/** Totals are costly to compute. So they are cached, one second for each so many messages in all shards. */
 const messagesPerSecond = 100_000;
 
 type Totals = ReturnType<LayerMonitor['totals']>;

@@ -1,6 +1,6 @@
 /**
- * The logs of durable shards in this node's directory. The placement is in memory, so after a restart of all nodes these
- * logs tell who can bring a shard back. A log of a shard that has moved away is removed (rule Z7).
+ * The write-ahead logs of durable shards in this node's directory. The placement is in memory, so after a restart of all
+ * nodes these logs tell who can bring a shard back. The log of a shard that has moved away is removed.
  */
 import { advance, Cursor } from '../../../lib/durable/cursor.js';
 import { readRecord, restoredLineage } from '../../../lib/durable/records.js';
@@ -20,11 +20,11 @@ const pollMillis = 1000;
 export class ShardLogs {
   /** The shards with a log here, apart from those that this node holds; undefined before the first scan has ended. */
   found: readonly number[] | undefined;
-  /** The shards of which this node may have a log that no scan has judged. */
+  /** The shards of which this node may have a log that no scan has yet found obsolete. */
   readonly #unjudged = new Set<LocalShard>();
   #isScanning = false;
   #scannedAt = -Infinity;
-  /** The folder's `arrivals` at the last scan. */
+  /** How often the folder had taken over logs of dead nodes, as of the last scan. */
   #arrivals = 0;
 
   constructor(private readonly sharding: Sharding) {
@@ -49,8 +49,8 @@ export class ShardLogs {
   }
 
   /**
-   * True if the shard has all its replicas elsewhere, and its present view is on their disks. No group can then resume
-   * from a log of an earlier member, or need that as a witness (rule P4).
+   * True if the shard has all its replicas elsewhere, and its present view is on their disks. A group resumes from a log
+   * of its last view, so it never needs the log of an earlier member again.
    */
   #isObsolete({ slots, terms }: PlacementState, { number, group, member }: LocalShard): boolean {
     const { host, isLeaving } = this.sharding;
@@ -100,7 +100,10 @@ export class ShardLogs {
     this.sharding.wake(this.found ? 0 : pollMillis);
   }
 
-  /** A log that is damaged, or of another lineage, stays. So does that of a node that has died since the decision. */
+  /**
+   * True if a log may be removed. It stays if it is damaged, is from another lineage of the domain, or belongs to a node
+   * that has died since the decision.
+   */
   async #isOfEarlierView(config: Config, file: LogFile, origin = ''): Promise<boolean> {
     const { incarnation } = this.sharding.host;
     const cursor = new Cursor();
@@ -109,7 +112,7 @@ export class ShardLogs {
     } catch {
       return false;
     }
-    // every machine gets all logs of a backup. They stay only if the shard's state has another origin
+    // a restore gives every machine all logs. They are obsolete if the shard's state descends from that backup
     const own = cursor.domain === restoredLineage && cursor.view?.history;
     if (own) return origin.startsWith(`${own.domain}/`) && origin.endsWith(`/${own.view}`);
     const isOfOther = config.nodes.some(({ id }) => id !== incarnation.id && incarnationOf(id) === file.incarnation);

@@ -1,4 +1,4 @@
-/** Spawns and ends this node's members of the shards, as the placement says (rule Z3). */
+/** Spawns and ends this node's members of the shards' groups, as the placement says. */
 import { hasState, isJoined, isLeaving } from '../../../lib/member-phase.js';
 import type { LocalMember } from '../../groups/host/local-member.js';
 import { outside } from '../../groups/host/nact/nact-internals.js';
@@ -17,7 +17,7 @@ import { historyOf, knownPlacement, type Sharding } from './sharding.js';
 
 /** The pause after a member has ended by a fault, in milliseconds. */
 const retryMillis = 1000;
-/** For so long the placement then prefers other hosts for that shard, in milliseconds. */
+/** When a member's fault is not retried at once, the placement prefers other hosts for so many milliseconds. */
 const avoidMillis = 10_000;
 
 /** Does what the placement of one shard asks of this node. */
@@ -46,8 +46,8 @@ export function isReturning({ rows, member }: LocalShard, { holders }: Slot): bo
 }
 
 /**
- * True from the deletion of a lost shard until the placement gives it up. This node stays stuck meanwhile, without a
- * member: the founder would have to wait for that member's log (rule Z6).
+ * True from the deletion of a lost durable group until the placement starts it anew. This node spawns no member
+ * meanwhile: the first member of the new group would have to wait for that member's log.
  */
 export function awaitsGiveUp({ host, settings }: Sharding, { group }: LocalShard, { phase, stuck }: Slot): boolean {
   return settings.isDurable && phase === 'begun' && stuck.includes(host.incarnation.id) && isDeleted(host, group);
@@ -67,20 +67,20 @@ function followFence({ hosting }: LocalShard, member: LocalMember): void {
   relay(member);
 }
 
-/** A member that waits for the holders of a shard that is given up would keep it from beginning. */
+/** True if the member waits for the lost holders of a shard that was given up, and so keeps it from starting anew. */
 function isInTheWay(member: LocalMember, { phase }: Slot): boolean {
   return phase === 'given-up' && member.life.waitsForHolders && !hasState(member);
 }
 
 /**
- * True if the shard loses nothing with this member. Without holders it may have the last copy, as when its node comes
- * back from a partition. And a holder that has just died may be missing from its view before the placement knows.
+ * True if the member can leave without loss: the shard has holders, and all are in its view. Without holders it may have
+ * the last replica, as after a partition. And its view may show a holder's crash before the placement does.
  */
 function isSpare({ replica: { view } }: LocalMember, { holders }: Slot): boolean {
   return holders.length > 0 && holders.every((node) => view?.members.some(({ id }) => id === node) ?? true);
 }
 
-/** True for a child in memory that may just begin again from its parent. */
+/** True for a group in memory that a split has made, and that has not served yet. It can start again from its parent. */
 function isRepeatable({ settings }: Sharding, { isGathering }: Slot): boolean {
   return isGathering === true && !settings.isDurable;
 }
@@ -89,7 +89,7 @@ function spawnWhenDue(sharding: Sharding, shard: LocalShard, slot: Slot): void {
   const { host, settings, f, props } = sharding;
   const pause = shard.hosting.spawnAt - host.runtime.now();
   if (pause > 0) return sharding.wake(pause);
-  // a member of earlier actors of this name may still be there
+  // a member from an earlier spawn of these actors may still run
   const earlier = host.members.successors.get(shard.group) ?? host.members.get(shard.group);
   if (earlier && !isLeaving(earlier)) return sharding.wake(retryMillis);
   shard.prefetch.beginIfDue(shard.rows, () => sharding.wake());

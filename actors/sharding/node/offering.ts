@@ -1,4 +1,7 @@
-/** This node's part in the agreement of the hosts: see placement/agreeing.ts. */
+/**
+ * Tells the placement what this node's program offers, and reads what all hosts have in common: see
+ * placement/agreeing.ts.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import { multicast } from '../../groups/api/members.js';
 import { outside } from '../../groups/host/nact/nact-internals.js';
@@ -12,7 +15,7 @@ export function unreportedOffer({ host, settings }: Sharding, { hosts }: Placeme
   return isDeepStrictEqual(offer, hosts.get(host.incarnation.id)?.offer) ? undefined : offer;
 }
 
-/** Makes `LayerPort.agreement`. Each write asks it, so it remembers its result. */
+/** Makes `LayerPort.agreement`. Each write calls that, so it caches its result. */
 export function agreementReader(sharding: Sharding): () => Agreement | undefined {
   let last: Agreement | undefined;
   let lastOffer: ShardHost['offer'];

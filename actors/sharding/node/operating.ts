@@ -74,10 +74,13 @@ type Asked = AdminActions['actor.rows']['args'];
 type Paged = AdminActions['objects.page']['args'];
 type Sent = AdminActions['actor.send']['args'];
 
-/** As {@link offerShards}, for the actions on keyed actors. Only a holder knows the timers, so reads go to a shard. */
+/**
+ * As {@link offerShards}, for the actions on keyed actors. Only a holder knows the timers, so each group offers the
+ * reads.
+ */
 export function offerActors(sharding: Sharding): () => void {
   const { host, settings, shards } = sharding;
-  // a map has actions of its own, and its entries trust their messages
+  // a map has actions of its own, and its entries do not validate their messages
   if (settings.name.startsWith('tools.map.')) return () => undefined;
   const monitor = settings.layer?.monitor;
   const find = async (member: LocalMember, part: Part, key: string): Promise<object> => {
@@ -132,7 +135,7 @@ export function offerActors(sharding: Sharding): () => void {
   return () => ends.forEach((end) => end());
 }
 
-/** `missing` sends the operator on to the next holder. `f` may return a promise. */
+/** Reads a shard's local replica. The failure `missing` makes the operator's tool try the next holder. `f` may be async. */
 async function readShard(
   head: LocalShard,
   number: number,
@@ -151,7 +154,7 @@ async function readShard(
   return read.catch((error: Error) => Promise.reject(error instanceof NotAMember ? missing : error));
 }
 
-/** As a program's read, it sees each transaction that was confirmed before it began. */
+/** Reads a page of objects. Like a program's read, it sees each transaction that was confirmed before it began. */
 async function readObjects({ host, settings }: Sharding, head: LocalShard, query: Paged): Promise<object> {
   const { layer, name } = settings;
   const page = layer?.monitor?.page?.bind(layer.monitor);

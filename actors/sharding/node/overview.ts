@@ -1,4 +1,4 @@
-/** Sharded actors in one line, and their groups for those who ask. */
+/** Summaries of sharded actors for operators: one line of status, and the list of their groups. */
 import { nameOf } from '../../../lib/ids.js';
 import type { GroupOfShards } from '../../groups/types/domain.js';
 import { widthOf } from '../history.js';

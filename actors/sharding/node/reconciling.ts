@@ -1,6 +1,6 @@
 /**
- * Makes this node do what the placement says, and tells the placement what the node has. Each *round* compares the two
- * anew, so no event can be missed.
+ * The reconciliation loop: makes this node do what the placement says, and reports what the node has. Each *round*
+ * compares the two anew, so no event can be missed.
  *
  * Invariant: the node acts only on a placement that contains all its reports. Otherwise it could leave a shard of which
  * it is about to count as a holder.
@@ -65,7 +65,7 @@ export class Reconciler {
     });
   }
 
-  /** See {@link Sharding.wake}. A round never runs inside another's call. */
+  /** Schedules a round, at once or after so many milliseconds. It never runs inside this call. */
   wake(millis = 0): void {
     const { runtime } = this.sharding.host;
     if (this.sharding.end || millis === Infinity) return;
@@ -95,11 +95,11 @@ export class Reconciler {
       if (why !== undefined) return this.#refuse(why);
       sharding.isAccepted = true;
       followTable(sharding, state, this.#heads);
-      // while hosts keep coming, the next may bring the disk
+      // a new host may bring the disk with a lost shard, so the grace period begins again
       if (state.hosts.size > this.#hosts)
         for (const shard of sharding.heads) shard.availability.restartGrace(sharding.host.runtime.now());
       this.#hosts = state.hosts.size;
-      // without a table, each shard stands for itself
+      // until a host has reported, the groups are unknown, so each shard is checked
       for (const shard of state.terms ? sharding.heads : sharding.shards) watchLoss(sharding, shard, state);
       if (sharding.settings.isHost && !this.#isReporting) this.#act(state);
     }
@@ -128,14 +128,14 @@ export class Reconciler {
     this.wake(pause);
   }
 
-  /** Other hosts run a version that this one lacks. It stays only for the sake of shards that it has. */
+  /** Called when other hosts run a version that this program lacks. The node stops taking part, unless it holds shards. */
   lacks(version: number): void {
     const { host, settings, shards, end } = this.sharding;
     const own = settings.versions.map((each) => each.version);
-    // the switch has not waited for it, and its arguments may not suit the new code
+    // a switch of versions does not wait for scripts, whose arguments may not suit the new code
     const isOutdatedScript = host.options.isScript && version > Math.max(...own);
     if (!(settings.isHost || isOutdatedScript) || end || shards.some(historyOf)) return;
-    // the refusal is told for the rest of this process's life, and may outlast its cause
+    // calls get this error for the rest of the process's life, even after its cause is gone
     const forGood = isOutdatedScript
       ? 'Run this script from the release that the servers have'
       : 'That was so when this process came, and it does not try again: restart it once that is mended';
@@ -170,7 +170,7 @@ export class Reconciler {
   }
 }
 
-/** Notes which group holds each shard, since calls ask for that too often to search the table. */
+/** Caches which group holds each shard, since calls ask for that too often to search the placement. */
 function followTable(sharding: Sharding, { slots }: PlacementState, heads: Set<LocalShard>): void {
   const { shards } = sharding;
   sharding.knowsTable = slots.length > 0;
@@ -188,7 +188,10 @@ function isOrdinaryGroup({ incarnation, domain }: Host, group: string): boolean 
   return domain.value?.groups.has(group) === true && entries !== undefined && !storedShard(entries, group);
 }
 
-/** Why this node cannot take part (rule Z1). Groups and logs may show another number of shards before any host does. */
+/**
+ * Why this node's settings conflict with those of the other hosts; undefined if they fit. Before any host has reported,
+ * the names of running and stored groups may already show another number of shards.
+ */
 function disagreement(sharding: Sharding, state: PlacementState): string | undefined {
   const { host, settings } = sharding;
   const { terms, hosts } = state;
@@ -214,14 +217,14 @@ function disagreement(sharding: Sharding, state: PlacementState): string | undef
   return `its shards are on disk; leave out durable: false and waitForHolders, or take another name${orElse}`;
 }
 
-/** Makes calls fail when a shard has been lost for a while (rule Z6), and work again when it is back. */
+/** Makes calls fail when a shard has been lost for a grace period, and work again when it is back. */
 function watchLoss(sharding: Sharding, shard: LocalShard, state: PlacementState): void {
   const { host } = sharding;
   const slot = state.slots[shard.number];
   const sightings = sightingsOf(state, slot);
   const hasMisfit = sightings.some(({ isMisfit }) => isMisfit);
   if (slot ? !isLost(slot) : !hasMisfit) return shard.availability.becomeAvailable();
-  // a placement that has seen no holder of the shard has begun after it
+  // if the placement has never seen a holder, it was restarted, and the holders may still be starting
   const isCertain = hasMisfit || (slot?.last.length !== 0 && !isOnDisk(sharding));
   const grace = isCertain ? graceMillis : restartGraceMillis;
   const left = shard.availability.suspect(host.runtime.now()) + grace - host.runtime.now();

@@ -1,4 +1,4 @@
-/** Finds what the placement does not know yet of this node. */
+/** Builds this node's next report to the placement: which replicas and logs it has, as far as the placement lacks that. */
 import { assertNever } from '../../../lib/assert.js';
 import { holderWait } from '../../../lib/group/copies.js';
 import { isJoined } from '../../../lib/member-phase.js';
@@ -16,14 +16,14 @@ import { historyOf, type Sharding } from './sharding.js';
 import type { ShardState } from '../shard/state.js';
 import { hasBulk } from './growth.js';
 
-/** A member without a state is looked at this often, since nothing tells when it is stuck. In milliseconds. */
+/** A member without a state is polled this often, since no event says that it is blocked. In milliseconds. */
 const pollMillis = 250;
-/** While a host leaves, the others report this often that their transfers move. */
+/** While a host leaves, the others report this often that their state transfers make progress. In milliseconds. */
 const pulseMillis = 3000;
 
 /** The next report; undefined if there is nothing to tell. `found` are the shards in this node's directory. */
 export function reportOf(sharding: Sharding, state: PlacementState, found: readonly number[]): Report | undefined {
-  // no scan has seen the log of a member that was excluded, and only a host with a log fills a vacancy
+  // the log of an excluded member is in no scan, yet the placement reassigns its place only to a host with a log
   const returning = sharding.heads.filter(
     (shard) => state.terms && isReturning(shard, state.slots[shard.number] as Slot),
   );
@@ -31,7 +31,7 @@ export function reportOf(sharding: Sharding, state: PlacementState, found: reado
   const { host, isLeaving } = sharding;
   const node = host.incarnation.id;
   const known = state.hosts.get(node);
-  // a leaver that was excluded meanwhile comes back for the sake of its copies
+  // a leaving node that was excluded registers again only if it still has replicas to hand over
   if (!known && isLeaving && sharding.heads.every(({ member }) => !member)) return undefined;
   const offer = unreportedOffer(sharding, state);
   const base = { kind: 'report', node, isLeaving, shards: [], ...(offer && { offer }) } as const;
@@ -60,14 +60,20 @@ export function reportOf(sharding: Sharding, state: PlacementState, found: reado
   };
 }
 
-/** See `Report.intact`. An empty state may itself be from a lineage that has given way. */
+/**
+ * True if the replica has writes, and no operator has ever forced its log, so it has missed no split. An empty state
+ * proves nothing: it may be left from a domain that was abandoned when two merged.
+ */
 function isIntact({ host, shards }: Sharding, first: number): boolean {
   const { group, member } = shards[first] as LocalShard;
   const isWritten = (member?.replica.state as ShardState | undefined)?.isWritten === true;
   return isWritten && host.disk?.wals.get(group)?.current?.cursor.view?.history.forced === 0;
 }
 
-/** A leaver's shards may wait their turn behind transfers that it cannot see. An empty report tells it that those move. */
+/**
+ * True if a heartbeat is due. A leaving node's shards may be queued behind transfers that it cannot see, and an empty
+ * report tells it that those make progress.
+ */
 function isPulseDue(sharding: Sharding, { hosts }: PlacementState): boolean {
   if (sharding.isLeaving || ![...hosts.values()].some(({ isLeaving }) => isLeaving)) return false;
   const { pulse, host } = sharding;

@@ -1,4 +1,4 @@
-/** What calls need to know of a shard: whether it is lost, and where to read (see host/shard-route.ts). */
+/** What calls need to know of a shard: whether it is lost, and where to read. See groups/host/node-parts/shard-route.ts. */
 import { outside } from '../../groups/host/nact/nact-internals.js';
 import { onAllDisks } from '../../../lib/durable/confirming.js';
 import type { LocalMember } from '../../groups/host/local-member.js';
@@ -31,7 +31,7 @@ import { ofClosedShard } from '../../groups/errors/closed-shards.js';
 
 type Reader = (state: unknown, at: ReadContext) => unknown;
 
-/** An actor as its shard has it. */
+/** The result of looking a key up in its shard. */
 interface Found {
   readonly hasBegun: boolean;
   readonly state: unknown;
@@ -40,7 +40,7 @@ interface Found {
 
 type Finder = (found: Found, at: ReadContext) => unknown;
 
-/** The outcome of a read, as a layer may keep it. */
+/** The result of a read as plain data, which a layer may store and replay. */
 type Reading = Omit<ReadContext, 'view'> & { readonly found: Found };
 
 /** The reading of a state that a layer has found itself. It has no position. */
@@ -65,7 +65,10 @@ export async function command(
   return reply?.value;
 }
 
-/** As {@link command}, for one that reads. A shard that may lag is asked again when it has caught up (rule Y8). */
+/**
+ * As {@link command}, for a read. If the shard may lack a transaction that another shard has committed, this waits until
+ * it has caught up, and asks again.
+ */
 export async function query(
   sharding: Sharding,
   shard: LocalShard,
@@ -79,18 +82,24 @@ export async function query(
   return query(sharding, shard, message, true);
 }
 
-/** A group's state serves calls only in an epoch that the placement has on record (rules Z6 and Z16). */
+/**
+ * True if this node's replica may serve calls. Its epoch must be the one that the placement has recorded, or it could be
+ * empty or stale. And the group must neither await members after a split, nor overlap the next group.
+ */
 function isOpen(sharding: Sharding, head: LocalShard): boolean {
   const { slots, name } = knownPlacement(sharding) ?? {};
   const slot = slots?.[head.number];
   if (!slot || !isInEpoch(historyOf(head), slot.recorded) || slot.isGathering || slot.overreaches) return false;
   if (name === undefined || slot.recorded?.width !== undefined) return true;
-  // an empty group without a width may be a stray, which only the first group can tell
+  // an empty group of one shard may be a leftover within the first group's range, so it waits until that is known
   const { isWritten } = must(head.member, 'the member of a shard').replica.state as ShardState;
   return isWritten || slots?.[0]?.recorded !== undefined || sharding.shards[0]?.availability.isRefusing === true;
 }
 
-/** Undefined if no crash can take the member's present state back. Otherwise resolves with whether that has come about. */
+/**
+ * Undefined if no crash can undo the member's present state. Otherwise flushes, and resolves with whether that has
+ * worked.
+ */
 function untilSafe(member: LocalMember): Promise<boolean> | undefined {
   const { host, group, replica } = member;
   const durability = host.incarnation.core?.groups.get(group)?.durability;
@@ -143,7 +152,7 @@ export class Route implements ShardRoute {
 
   failure(maybeDone: boolean): Error | undefined {
     const { end, settings } = this.sharding;
-    // a refusal would say that the call has had no effect
+    // `GroupRefused` promises that the call has had no effect
     if (end instanceof GroupRefused) return maybeDone ? undefined : end;
     const slot = knownPlacement(this.sharding)?.slots[this.shard.head.number];
     const why = end ? undefined : whyClosed(knownPlacement(this.sharding), this.shard.head.number);
@@ -219,7 +228,7 @@ export class Route implements ShardRoute {
       view = at.view;
       return { found, wedged: at.wedged, status: at.status, position: at.position };
     };
-    // a method's caller may be at a healthy node, so the method waits for its own node's quorum, as its calls do
+    // a method's caller may be in the majority, so a read in a method waits for a quorum instead of failing
     const patiently = (): Promise<unknown> =>
       this.#read(key, asData, options).catch((error: unknown) => {
         if (!(error instanceof GroupWedged)) throw error;
@@ -231,8 +240,9 @@ export class Route implements ShardRoute {
   }
 
   /**
-   * A read sees this node's open calls, since they come before a fetch. And it sees all that any node has applied or
-   * confirmed: calls are uniform, so this node's replica has received them (rule L7).
+   * Reads the local replica if it can, and otherwise asks the group. A read must see this node's pending calls, so it
+   * then goes through the group, behind them. A local read sees all that any node has applied, since calls are delivered
+   * uniformly: this replica has received them too.
    */
   async #read(key: string, f: Finder, options?: ReadOptions, isCaughtUp = false): Promise<unknown> {
     const { head, number } = this.shard;
@@ -255,7 +265,7 @@ export class Route implements ShardRoute {
       isRead = true;
       const { version } = member.replica;
       const store = storeOf(this.sharding.settings, part);
-      // a layer presents copies of packed states, so those can wait for the disks (rule Z13)
+      // a layer's states are immutable bytes, so the reader can run later, once they are on all disks
       const isPacked = this.sharding.settings.layer?.present !== undefined;
       const safety = isPacked && !isPlain ? untilSafe(member) : undefined;
       // any other state may change in place, so the reader sees it now, and its result waits
@@ -270,7 +280,7 @@ export class Route implements ShardRoute {
       const result = await readMember(member, own, options, !isWedged);
       if (isRead && (!isKept || (await isKept))) return result;
     } catch (error) {
-      // the reader's error tells of the state too, so it waits as a result does
+      // the reader's error reveals the state too, so it waits for the disks as a result does
       if (isRead && (!isKept || (await isKept))) throw error;
       // the shard has moved away meanwhile
       if (!isRead && !(error instanceof NotAMember)) throw error;
@@ -279,7 +289,7 @@ export class Route implements ShardRoute {
     return this.#read(key, f, options, await this.#catchUp(key, isPlain));
   }
 
-  /** Resolves with false if the node is wedged first, which ends the wait of a plain read. */
+  /** Waits for the key's open transaction. A plain read stops waiting, with false, if the node loses its quorum first. */
   #catchUp(key: string, isPlain: boolean): Promise<boolean> {
     const { settings, rounds, host } = this.sharding;
     const caughtUp = Promise.resolve(settings.layer?.catchUp?.(this.shard.number, key)).then(() => true);
@@ -303,7 +313,7 @@ export class Route implements ShardRoute {
     );
   }
 
-  /** A reader gets the state in the program's newest version, also before the switch. */
+  /** The state as a reader gets it: in the program's newest version, even before the group has switched to that. */
   #shown(key: string, hasBegun: boolean, state: unknown, version = 0): unknown {
     const { settings } = this.sharding;
     if (settings.layer?.present)

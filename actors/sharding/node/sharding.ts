@@ -1,4 +1,10 @@
-/** One node's part in the sharded actors of one name. */
+/**
+ * One node's state for the sharded actors of one name.
+ *
+ * The *placement* is a replicated actor that assigns shards to nodes. A *host* is a node that may store shards, and a
+ * *holder* is one that has a shard's state. In each *round* of reconciliation, a node compares its members with the
+ * placement.
+ */
 import { inspect } from 'node:util';
 import type { Subject } from 'rxjs';
 import { must } from '../../../lib/assert.js';
@@ -26,22 +32,22 @@ export interface Sharding {
   readonly placement: LocalMember;
   /** By number. */
   readonly shards: readonly LocalShard[];
-  /** Those at which a round has ever found a group to begin, in order. No other has a member, so rounds walk only these. */
+  /** The shards that are, or have been, the first of a group, in order. No other has a member, so rounds walk only these. */
   heads: readonly LocalShard[];
   /** The function and the props of each shard's group. */
   readonly f: ReplicatedFunc<ShardState, ShardMessage>;
   readonly props: ReplicatedProps<ShardState, ShardMessage>;
-  /** See `ShardRoute.refClass`. */
+  /** The class of the keyed refs, if a layer gives them methods. */
   readonly refClass: unknown;
   /** Emits after each round of reconciling, and completes at the end. */
   readonly rounds: Subject<void>;
   /** Asks for a round, at once or after so many milliseconds. */
   wake(millis?: number): void;
-  /** See `LayerPort.spend`. */
+  /** Adds to the time that users' code has spent in a shard. A busy group splits. */
   spend(shard: number, millis: number): void;
-  /** True if this node coordinates the shard, which needs no term yet: see serving/terms.ts. */
+  /** True if this node coordinates the shard, but has started no term, since it has no work: see serving/terms.ts. */
   isDormant(shard: LocalShard): boolean;
-  /** See `Rollout.standstillAt`. */
+  /** Why a node serves nothing, if it lacks the code for its shards' version and no switch is in sight. */
   standstillAt(node: string): string | undefined;
   /** True once the node has found that its settings fit the placement's. */
   isAccepted?: true;
@@ -50,16 +56,16 @@ export interface Sharding {
   /** True once the node hands its shards over. */
   isLeaving: boolean;
   leavingSince?: number;
-  /** The number of reports that this node's placement has taken. */
+  /** The number of reports that this node's replica of the placement has applied. */
   reports: number;
-  /** When this node has last looked whether its transfers move, and their steps then. */
+  /** When this node has last checked the progress of its state transfers, and the progress then. */
   pulse?: { readonly at: number; readonly steps: number };
   /** By shard: this node's slow calls since its last poll. And the timer of the next poll. */
   readonly unreported: Map<number, SlowCall>;
   slowPoll?: Timer | undefined;
   /** The time that each run had taken when it was last noted as slow. The runs are the layer's own objects. */
   readonly notedRuns: WeakMap<object, number>;
-  /** Why this node has no part any more. */
+  /** Why this node has stopped taking part; undefined while it runs. */
   end: Error | undefined;
 }
 
@@ -78,7 +84,7 @@ export function historyOf({ member }: LocalShard): History | undefined {
   return member && isSettled(member) && member.replica.view ? (member.replica.state as ShardState).history : undefined;
 }
 
-/** True while this node's replica has a version whose code the program lacks: see `ShardLayer.earlierVersions`. */
+/** True while this node's replica is in an earlier version, whose code the program no longer has. */
 export function lacksCode({ settings }: Sharding, { member }: LocalShard): boolean {
   return !!member && isSettled(member) && !settings.versions.some(({ version }) => version === member.replica.version);
 }
@@ -111,7 +117,7 @@ export function checkedShard({ shards, settings }: Sharding, number: number): Lo
   throw new InvalidOption(`'${settings.name}' has the shards 0 to ${settings.shards - 1}, not ${inspect(number)}`);
 }
 
-/** Resolves after the first round in which the condition holds. Rejects if the node's part ends first. */
+/** Resolves after the first round in which the condition holds. Rejects if this node stops taking part first. */
 export function until(sharding: Sharding, holds: () => boolean): Promise<void> {
   return new Promise((resolve, reject) => {
     const polling = sharding.rounds.subscribe({

@@ -1,6 +1,6 @@
 /**
- * Finds the calls of keyed actors that hold their shards up. A holder logs them, and reports them to all processes, so
- * that each can say why a call is late. A quick call costs two readings of the clock.
+ * Finds the calls of keyed actors that block their shards. A holder logs them, and reports them to all processes, so that
+ * each can say why a call is late. A quick call costs two readings of the clock.
  */
 import { inspect } from 'node:util';
 import { nameOf } from '../../../lib/ids.js';
@@ -53,7 +53,7 @@ function follow(sharding: Sharding, key: string, since: number, result: Promise<
 
 type Run = Parameters<LayerPort['timeRun']>[0];
 
-/** See `LayerPort.timeRun`. A shard shows one run, so none may hide an older one that hangs. */
+/** Times a layer's method. A shard shows only one slow run, so one that ends must not hide an older one that hangs. */
 export function timeRun(sharding: Sharding, run: Run, isOver: boolean): void {
   if (!isOver) return pollSoon(sharding);
   if (sharding.host.runtime.now() - run.since < slowMethodMillis) return;
@@ -140,7 +140,7 @@ export function spelled({ label, node, millis, isRunning, method }: SlowCall): s
   return `the ${what} of key ${inspect(label)} ${isRunning ? 'has been running for' : 'took'} ${millis} ms at ${nameOf(node)}`;
 }
 
-/** See `ShardRoute.whyLate`. */
+/** Why a call has timed out, if a user's function is the cause. `isDelivered`: the shard has it, and nobody has replied. */
 export function whyLate(sharding: Sharding, shard: LocalShard, key?: string, isDelivered = false): string | undefined {
   const { running } = shard.slowCalls;
   const call = running

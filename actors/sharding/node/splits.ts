@@ -1,4 +1,4 @@
-/** What a node does to begin a split, and to bring it to its end (rules Z15 and Z16). */
+/** What a node does to start the split of a group into a *parent* and a *child*, and to drive it to its end. */
 import { multicast } from '../../groups/api/members.js';
 import { ifPossible } from '../../storage/disk/failures.js';
 import { outside } from '../../groups/host/nact/nact-internals.js';
@@ -46,7 +46,10 @@ export class Splits {
     return true;
   }
 
-  /** Deletes a child that waits for the log of a founder that has gone. It has never served. */
+  /**
+   * Deletes a child that cannot resume, since its founder has gone with the only log. It has never served, so nothing is
+   * lost.
+   */
   async #clear(shard: LocalShard): Promise<void> {
     const { host, placement } = this.sharding;
     const node = host.incarnation.id;
@@ -62,7 +65,10 @@ export class Splits {
   }
 }
 
-/** The command that brings a group's state in line with the table. */
+/**
+ * The command that brings a group's range in line with the placement: a split, or dropping the half that the child now
+ * has.
+ */
 function stepOf(
   slots: readonly Slot[],
   first: number,
@@ -74,14 +80,14 @@ function stepOf(
   const end = first + widthOf(history);
   if (!history.isParting) return end > nextOf(slots, first) ? [null, 'split', nextOf(slots, first)] : undefined;
   const child = slots[end];
-  // a group without a width holds one shard, and is nobody's child
+  // a real child records its width; a group without one is an unrelated group of one shard
   if (!child?.recorded || child.isGathering || (child.recorded.width === undefined && parting?.isWritten))
     return undefined;
   const needed = Math.max(1, Math.min(holders.length, staying.length));
   return child.holders.length >= needed ? [null, 'parted', end] : undefined;
 }
 
-/** See `SpawnedSharded.split`. */
+/** Splits the group that holds this shard into halves, and resolves when both serve. */
 export async function splitGroup(sharding: Sharding, number: number): Promise<void> {
   const { host, settings, shards } = sharding;
   const shard = checkedShard(sharding, number);

@@ -1,4 +1,7 @@
-/** Tells `explain`, the metrics and the test kit what this node knows of its sharded actors (see host/sharded-status.ts). */
+/**
+ * Tells `explain`, the metrics and the test kit what this node knows of its sharded actors. The interface is in
+ * groups/host/member-parts/sharded-status.ts.
+ */
 import { isAhead } from '../history.js';
 import { countsOf, namesOf, shardColumns, shardRows, shardsByStatus } from '../placement/describing.js';
 import { activeHosts, incomingOf, isAssigned, isLost, type PlacementState, type Slot } from '../placement/state.js';
@@ -75,7 +78,10 @@ export function shardedStatus(sharding: Sharding): ShardedStatus {
   };
 }
 
-/** A lost shard keeps no process from being ready: its disk may belong to one that starts only after that. */
+/**
+ * What the readiness probe waits for. It does not wait for a lost shard, whose disk may belong to the next process to
+ * start.
+ */
 function shortagesOf(sharding: Sharding): ReturnType<ShardedStatus['shortages']> {
   const { name, isHost } = sharding.settings;
   const state = currentPlacement(sharding);
@@ -87,7 +93,7 @@ function shortagesOf(sharding: Sharding): ReturnType<ShardedStatus['shortages']>
     const shards = groupsIn(state.slots).flatMap(([first, slot]) => (fits(slot) ? shardsFrom(state.slots, first) : []));
     return shards.length > 0 ? [`'${name}': ${shardsThat(state.slots, shards, 'is', 'are')} ${what}`] : [];
   };
-  // the parent of a group that gathers still has its copies
+  // while a split's child awaits its members, the parent still has its data
   const isShort = (slot: Slot): boolean =>
     !isLost(slot) && !slot.isGathering && slot.holders.filter((node) => active.has(node)).length < wanted;
   const short = linesOf(isShort, 'short of a copy');
@@ -101,7 +107,10 @@ function shortagesOf(sharding: Sharding): ReturnType<ShardedStatus['shortages']>
   return { awaited, others: [...short, ...lost, ...others] };
 }
 
-/** With `replicas: 1` no second copy ever comes by itself. So a host counts to which the leave can hand the shard over. */
+/**
+ * Names the shards of which no staying node has a replica. With `replicas: 1` there never is a second one, so there it is
+ * enough that a host could take the shard over.
+ */
 function soleCopiesOf(sharding: Sharding, staying: ReadonlySet<string>): string[] {
   const state = knownPlacement(sharding);
   if (!state) return [];
@@ -115,7 +124,7 @@ function soleCopiesOf(sharding: Sharding, staying: ReadonlySet<string>): string[
   return [`'${sharding.settings.name}': ${shardsThat(state.slots, shards, 'has', 'have')} no other copy${remedy}`];
 }
 
-/** A line for those of these groups that are lost, and one for each cause that closes others. */
+/** A line for those of these groups that are lost, and one for each reason why a node does not open the logs of others. */
 function absencesOf(state: PlacementState, firsts: readonly number[], suffix = ''): string[] {
   return Array.from(
     Map.groupBy(firsts, (first) => whyClosed(state, first)),

@@ -1,4 +1,4 @@
-/** Waits for the placement to reach a state: for a node that leaves (rule Z4), and for an operator who gives a shard up. */
+/** Waits for the placement: until the shards are ready, a leaving node has handed them over, or a lost one starts anew. */
 import { incarnationOf, nameOf, type NodeId } from '../../../lib/ids.js';
 import { hasState } from '../../../lib/member-phase.js';
 import { nodeOf } from '../../../lib/membership/configuration.js';
@@ -17,7 +17,7 @@ import { isVacant } from '../placement/vacancies.js';
 
 /** A node that leaves polls this often for what no event tells: its open calls, and its quorum. In milliseconds. */
 const pollMillis = 10;
-/** The longest wait for a successor, and how long a node counts as a newcomer. In milliseconds. */
+/** The longest wait of the last host for a new one, and how long a node counts as new. In milliseconds. */
 const successorMillisMax = 3000;
 const newMillis = 1000;
 
@@ -48,7 +48,7 @@ export function handOver(sharding: Sharding): Promise<void> | undefined {
     sharding.wake(pollMillis);
     const state = currentPlacement(sharding);
     const hasCalls = calls.some(([route, begun]) => route.ended < begun);
-    // its calls may need shards that only this node can begin
+    // it announces its leave late, since its pending calls may need shards that only this node can start
     sharding.isLeaving ||= !hasCalls || !sharding.settings.isHost || hasBegun(state);
     if (!sharding.isLeaving) return false;
     if (!state) return !hasCalls && shards.every(({ member }) => !member);
@@ -59,7 +59,10 @@ export function handOver(sharding: Sharding): Promise<void> | undefined {
   return isDone() ? undefined : until(sharding, isDone).catch(() => undefined);
 }
 
-/** See `ShardedStatus.lastCopies`. Until the placement knows that this node leaves, another leaver may count on it. */
+/**
+ * The groups whose last replica is here, and could still be handed over. Other holders count only once the placement
+ * knows that this node leaves: until then they may be leaving too, and relying on this node.
+ */
 export function lastCopiesOf(sharding: Sharding): string[] {
   const { id, core } = sharding.host.incarnation;
   const state = knownPlacement(sharding);
@@ -78,7 +81,7 @@ export function lastCopiesOf(sharding: Sharding): string[] {
   });
 }
 
-/** The last host of shards in memory waits a moment for a process that is just coming, as a last member does (rule J4). */
+/** True while the last host of shards in memory waits for a process that is just starting, to hand its states to it. */
 function awaitsSuccessor({ host, settings, placement }: Sharding, state: PlacementState, since: number): boolean {
   const { core, id } = host.incarnation;
   const now = host.runtime.now();
@@ -107,7 +110,7 @@ function isHandedOver({ host }: Sharding, state: PlacementState): boolean {
   );
 }
 
-/** See `Sharded.giveUp`. A durable shard's group is deleted first, so that no log of it counts when its disk turns up. */
+/** Abandons the state of a lost shard. A durable group is deleted first, so that its logs are void if their disk turns up. */
 export async function giveUp(sharding: Sharding, number: number): Promise<void> {
   const { settings } = sharding;
   const named = checkedShard(sharding, number);
@@ -147,7 +150,10 @@ async function giveUpGroup(sharding: Sharding, shard: LocalShard, what: string):
     throw new InvalidOption(`${what} is lost again, since a member that began it anew has gone: give it up once more`);
 }
 
-/** A shard may count as lost for a moment, until a living host that has begun it too reports its log. */
+/**
+ * True if a shard that was given up is lost again. The placement alone cannot tell: it shows the shard as lost for a
+ * moment, until a live host that has also started it reports its log.
+ */
 function isLostAgain(sharding: Sharding, { number, group, availability }: LocalShard): boolean {
   const { core } = sharding.host.incarnation;
   if (currentPlacement(sharding)?.slots[number]?.phase !== 'begun') return false;

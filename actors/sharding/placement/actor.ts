@@ -1,4 +1,4 @@
-/** The function and the props of the placement. They take in what has happened, and planning.ts draws the consequences. */
+/** The placement's replicated state machine. It records reports and view changes, and planning.ts then assigns the shards. */
 import { inspect } from 'node:util';
 import { asContents } from '../../../lib/contents.js';
 import { assertNever } from '../../../lib/assert.js';
@@ -56,12 +56,12 @@ export function applyToPlacement(
     throw misdirected(ctx.name, message);
   switch (message.kind) {
     case 'report':
-      // a node sends what its last incarnation has left unsent
+      // ignores a report that a node resends from its last incarnation, or that predates the deletion of a split's child
       if (message.node === ctx.from.id && message.clearings === state.clearings) takeReport(state, message, ctx.time);
       break;
     case 'give-up': {
       const slot = state.slots[message.shard];
-      // the shard need not count as lost
+      // it is enough that there is no holder, even if an assigned node is still trying
       if (slot?.phase === 'begun' && slot.holders.length === 0) giveUp(slot);
       break;
     }
@@ -92,9 +92,9 @@ export function applyToPlacement(
   return state;
 }
 
-/** Takes a view of the placement's group, by the ids of the members that were there before. */
+/** Applies a view change of the placement's group. `members` are those that were also in the last view. */
 export function takeMembers(state: PlacementState, members: ReadonlySet<string>): PlacementState {
-  // it goes on from a copy, which may lack splits or say that a child has never served. The ledger and the logs know better
+  // no member has survived, so this is an old copy that may lack splits. The hosts rebuild it from what is on disk
   if (members.size === 0 && state.name !== undefined && state.terms?.isDurable) return emptyPlacement();
   const gone = [...state.hosts.keys()].filter((node) => !members.has(node));
   if (gone.length === 0) return state;
@@ -128,7 +128,7 @@ export const placementProps: ReplicatedProps<PlacementState, PlacementMessage> &
   onView: (state, { members, joined }) =>
     takeMembers(state, new Set(members.flatMap(({ id }) => (joined.some((each) => each.id === id) ? [] : [id])))),
   deadline: (state) => (tickDue(state) === Infinity ? undefined : { at: tickDue(state), message: { kind: 'tick' } }),
-  // the hosts' reports bring all of it back
+  // the hosts' reports can rebuild all of it
   isEmpty: () => true,
   setAside: () => undefined,
   whileWedged: 'queue',
@@ -168,7 +168,7 @@ function takeReport(state: PlacementState, report: Report, time: number): void {
 function noteStuck(state: PlacementState, slot: Slot, node: string, isStuck: boolean): void {
   if (isStuck !== slot.stuck.includes(node)) state.isBalanced = false;
   slot.stuck = isStuck ? [...without(slot.stuck, node), node] : without(slot.stuck, node);
-  // the founder waits for the log of an earlier founder
+  // the new founder waits for the log of an earlier one, so the shard is lost again
   const isFounder = slot.phase === 'given-up' && slot.staying.includes(node);
   if (isStuck && isFounder && state.terms?.isDurable) slot.phase = 'begun';
 }
@@ -197,7 +197,7 @@ function addHolder(state: PlacementState, shard: number, node: string, history: 
   const slot = state.slots[shard] as Slot;
   const { recorded } = slot;
   if (!continues(history, recorded, state.terms?.isDurable === true)) return;
-  // balance has left the shard out so far
+  // rebalancing has ignored the shard while it had no holder
   if (slot.holders.length === 0) state.isBalanced = false;
   const isSame = isInEpoch(history, recorded);
   slot.recorded = recordOf(history, recorded);
@@ -207,7 +207,7 @@ function addHolder(state: PlacementState, shard: number, node: string, history: 
   slot.phase = 'begun';
   slot.last = [];
   if (isAssigned(slot, node)) return;
-  // it has come back with its member
+  // an unassigned node with a valid replica, as after a partition, is assigned again
   slot.staying.push(node);
   state.isBalanced = false;
 }
@@ -225,14 +225,14 @@ function giveUp(slot: Slot): void {
   delete slot.isGathering;
 }
 
-/** A host has come or gone, so balance waits. */
+/** A host has come or gone, so the cooldown before rebalancing starts again. */
 function disturb(state: PlacementState, isDeparture: boolean): void {
   state.calmAt = 0;
   state.isRestarting ||= isDeparture;
   state.isBalanced = false;
 }
 
-/** The time of a view may be long ago, so the next message sets that of the calm. */
+/** Starts and ends the cooldown. A view has no fresh timestamp, so the first message after it sets the end. */
 function keepCalm(state: PlacementState, time: number): void {
   const wait = state.terms?.rebalanceAfter ?? 0;
   if (state.calmAt === 0) state.calmAt = time + (state.isRestarting ? wait : Math.min(wait, gatherMillis));

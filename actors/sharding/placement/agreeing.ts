@@ -19,7 +19,10 @@ export function agree(state: PlacementState): void {
   state.agreed = agreed;
 }
 
-/** See `Agreement.recall`. Only the first counts, so that shards that differ cannot take turns. */
+/**
+ * Makes a value that a shard has stored the agreed one, after a restart of all hosts. Only the first request for a name
+ * counts, so that shards that differ cannot make it flap.
+ */
 export function recall(state: PlacementState, name: string, value: string): void {
   const { hosts, agreed, recalled = [] } = state;
   if (recalled.includes(name) || ![...hosts.values()].some(({ offer }) => offer?.get(name) === value)) return;

@@ -1,8 +1,10 @@
 /**
- * Moves replicas for a better spread or a more even load (rule Z2).
+ * Rebalances replicas, for a better spread over zones and machines, or a more even load. A shard's *crowding* measures
+ * how many of its replicas share a zone or a machine.
  *
  * Each move lowers the crowding of its shard. Or it keeps that, and goes to a node with at least two shards fewer, which
- * lowers the sum of the squares of the loads. Or it keeps both, and goes to a preferred node. So the moves come to an end.
+ * lowers the sum of the squares of the loads. Or it keeps both, and goes to a preferred node. So the moves come to an
+ * end.
  */
 import { cheapest, type Layout } from './layout.js';
 import { incomingOf, type Slot, type Terms } from './state.js';

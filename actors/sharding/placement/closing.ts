@@ -1,8 +1,8 @@
 /**
- * A durable shard without a holder is *closed*, not lost, while its log is known to lie idle on a disk (rule U8). The
- * placement has a *sighting* for each such disk, from a node that finds logs there.
+ * A durable shard without a holder is *closed*, not lost, while a node has its log on disk but does not open it, as when
+ * it runs the wrong program. Such a node reports its logs to the placement, as a *sighting*.
  *
- * Invariant: no plan depends on sightings.
+ * Invariant: sightings only change errors and statuses, never the assignment of shards.
  */
 import { nameOf } from '../../../lib/ids.js';
 import type { IdleLogs } from '../../groups/host/node-parts/shard-route.js';
@@ -17,7 +17,7 @@ const causesMax = 3;
 /** Takes what a node says of its directory, in place of what it has said before. */
 export function takeSighting(state: PlacementState, idle: IdleLogs): void {
   const { node } = idle;
-  // it may have spawned the actors since its look
+  // the node may have become a host since it scanned its directory
   const counts = idle.isMisfit || (idle.logs.length > 0 && !state.hosts.has(node));
   const others = state.sightings?.filter((each) => each.node !== node) ?? [];
   state.sightings = (counts ? [{ ...idle }, ...others] : others).slice(0, sightingsMax);
@@ -28,7 +28,7 @@ export function forgetSightings(state: PlacementState, host: string): void {
   state.sightings &&= state.sightings.filter(({ node }) => nameOf(node) !== nameOf(host));
 }
 
-/** Gives new sightings their time, and drops those that are outdated or whose time is up. */
+/** Sets the expiry of new sightings, and drops those that are outdated or have expired. */
 export function timeSightings(state: PlacementState, time: number): void {
   const { sightings, terms, slots, hosts } = state;
   if (!sightings || !terms) return;
@@ -44,7 +44,10 @@ export function sightingsDue({ sightings = [] }: PlacementState): number {
   return Math.min(...sightings.map(({ until = Infinity }) => until));
 }
 
-/** False if the shard is known to have gone on after a log's last view. Views of two lineages cannot be compared. */
+/**
+ * False if the shard is known to have gone on after a log's last view. Views from two bootstraps of the domain cannot be
+ * compared.
+ */
 function isLatest({ domain }: Sighting, view: number, slot: Slot | undefined): boolean {
   const [epoch = '', recorded = 0] = slot?.recorded?.point ?? [];
   return view >= recorded || !epoch.startsWith(`${domain}/`);
@@ -59,7 +62,7 @@ export function sightingsOf({ sightings = [], slots, terms }: PlacementState, sl
   );
 }
 
-/** Why the group that begins at this shard is closed, by the last word of each node; undefined if it is not. */
+/** Why the group that begins at this shard is closed, by each node's latest report; undefined if it is not. */
 export function whyClosed(state: PlacementState | undefined, first: number): string | undefined {
   const causes = new Map<string, string>();
   for (const { node, why } of state ? sightingsOf(state, state.slots[first]) : [])

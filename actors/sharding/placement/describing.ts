@@ -38,7 +38,7 @@ function isQuiet({ stuck, recorded }: Slot): boolean {
   return stuck.length === 0 && !recorded?.isParting;
 }
 
-/** The status of a shard. One that waits for the right program is starting (rule U8). */
+/** The status of a shard. One whose log only waits for the right program is `starting`, not `lost`. */
 export function statusOf(slot: Slot, state: PlacementState): ShardStatus {
   if (slot.holders.length === 0 || slot.isGathering)
     return isLost(slot) && sightingsOf(state, slot).length === 0 ? 'lost' : 'starting';
@@ -89,7 +89,7 @@ export function tablesOf(state: PlacementState): SummaryTable[] {
   ];
 }
 
-/** The heads of {@link shardRows}. */
+/** The column titles of {@link shardRows}. */
 export const shardColumns = ['shard', 'status', 'holders', 'to', 'from'];
 
 /** A row for the group of each of these shards. */

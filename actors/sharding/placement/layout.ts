@@ -31,7 +31,7 @@ export class Layout {
     for (const [, slot] of groupsIn(state.slots)) this.#count(slot, 1);
   }
 
-  /** The shards that stay at a node. */
+  /** The number of groups that are assigned to stay at a node. */
   load(node: string): number {
     return this.#loads.get(node) ?? 0;
   }

@@ -1,6 +1,6 @@
 /**
- * Decides which nodes hold which shards (rules Z2 to Z4). It is a pure function of the placement's state, and runs after
- * each change of that.
+ * Decides which nodes hold which shards: repair first, then balance. It is a pure function of the placement's state, and
+ * runs after each change of that.
  *
  * Invariant: a holder is taken out of a shard only while `replicas` other nodes hold the shard and stay.
  */
@@ -41,7 +41,7 @@ export function plan(state: PlacementState): void {
 /** Finds the first members of a shard that nobody holds. One that has begun can only come back from a log. */
 function start(layout: Layout, slot: Slot, shard: number, wanted: number): void {
   const isOwner = (node: string): boolean => layout.host(node).logs.includes(shard);
-  // a founder that waits for nobody stays alone, so that the others wait as usual
+  // a shard that was given up gets one founder, which waits for no holder; the others then join it as usual
   const count = slot.phase === 'given-up' ? 1 : isLost(slot) && slot.staying.length > 0 ? Infinity : wanted;
   if (slot.staying.length >= count) return;
   const candidates = slot.phase === 'begun' ? layout.active.filter(isOwner) : layout.active;
@@ -75,7 +75,10 @@ function trim(layout: Layout, slot: Slot, { replicas }: Terms): void {
   }
 }
 
-/** Adds a node to a shard with too few. It waits for a busy node only for the sake of the spread: that one may be broken. */
+/**
+ * Assigns one more node to a shard with too few. A node at its limit of transfers may be broken, so the shard waits for
+ * one only if that spreads the replicas better.
+ */
 function repair(layout: Layout, slot: Slot, shard: number, { moves, replicas }: Terms): void {
   const hasData = (each: string): boolean => slot.holders.includes(each) || layout.host(each).logs.includes(shard);
   const hosts = isVacant(slot, replicas) ? layout.active.filter(hasData) : layout.active;

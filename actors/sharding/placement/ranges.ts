@@ -1,4 +1,4 @@
-/** Spells shards for people. Actors with a group for each shard get numbers, and the others get ranges. */
+/** Formats lists of shards for messages. Actors with a group for each shard get numbers, and the others get ranges. */
 import type { Slot } from './state.js';
 import { nextOf } from './table.js';
 

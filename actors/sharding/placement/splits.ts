@@ -1,7 +1,8 @@
 /**
- * The placement's part in a split (rule Z16). It learns of one from the parent's holders, and makes them the child's members.
+ * The placement's part in the split of a group into a *parent* and a *child*. It learns of one from the parent's holders,
+ * and makes them the child's members. The child *gathers* until they all have its state.
  *
- * Invariant: a child that *gathers* has never served. So it may begin again from its parent as often as need be.
+ * Invariant: a child that gathers has never served. So it may begin again from its parent as often as need be.
  */
 import { type Recorded, widthOf } from '../history.js';
 import type { Layout } from './layout.js';
@@ -9,15 +10,15 @@ import { emptySlot, incomingOf, isAssigned, isLost, type PlacementState, type Sl
 import { carve, firstOf, nextOf, parentOf } from './table.js';
 
 /**
- * Takes the groups within this one's range out of the table. The ledger has their names from a lineage that had no writes,
- * gave each shard a group, and has given way.
+ * Removes the groups within this one's range from the table. They are empty leftovers of a domain that had a group for
+ * each shard, and was abandoned when two domains merged.
  */
 export function absorbStrays(slots: Slot[], first: number): void {
   const end = first + widthOf(slots[first]?.recorded ?? {});
   for (let shard = first + 1; shard < end; shard++) slots[shard] = { ...emptySlot(), phase: 'inside' };
 }
 
-/** Gives the shards behind a group's range a slot of their own. `before` is the group's last record. */
+/** Gives the shards after a group's range a slot of their own. `before` is the group's last record. */
 export function followRange({ slots, hosts }: PlacementState, first: number, before: Recorded | undefined): void {
   const slot = slots[first] as Slot;
   const recorded = slot.recorded as Recorded;
@@ -26,7 +27,7 @@ export function followRange({ slots, hosts }: PlacementState, first: number, bef
   else if (slot.overreaches) delete slot.overreaches;
   const child = carve(slots, next);
   if (!child) return;
-  // the ledger would have named a child that has served. If that is damaged, its logs do
+  // the domain's record of durable groups names each child that has served. If that is damaged, the child's logs tell
   if (!before && [...hosts.values()].some(({ logs }) => logs.includes(next))) child.phase = 'begun';
   else if (recorded.isParting) child.isGathering = true;
 }
@@ -46,7 +47,7 @@ export function startChild(state: PlacementState, layout: Layout, first: number)
   }
   if (slot.isGathering) slot.recorded = undefined;
   if (slot.recorded) return false;
-  // its shards may be in that group's state, so they are lost too
+  // its shards may be in the preceding group's lost state, so they are lost too
   if (isLost(before)) slot.phase = 'begun';
   if (!parent) {
     delete slot.isGathering;
@@ -63,7 +64,7 @@ export function startChild(state: PlacementState, layout: Layout, first: number)
   return true;
 }
 
-/** Takes the word of a node that it has deleted the group of a child whose founder has gone. */
+/** Applies a node's report that it has deleted a child whose founder has gone. The child then begins again. */
 export function takeCleared(state: PlacementState, first: number, node: string): void {
   const slot = state.slots[first];
   if (slot?.clearer !== node) return;
@@ -80,7 +81,7 @@ export function hasGathered(slots: readonly Slot[], first: number): boolean {
   return slot.holders.length >= least && incomingOf(slot).length === 0;
 }
 
-/** True while a child may open with the members that it has. Its calls would wait until a further one had all its state. */
+/** True while a child waits for its first members. It gets no further one, since calls would wait for that transfer too. */
 export function awaitsMembers(slot: Slot): boolean {
   return slot.isGathering === true && incomingOf(slot).length > 0;
 }

@@ -6,7 +6,7 @@ import type { IdleLogs } from '../../groups/host/node-parts/shard-route.js';
 import type { History, Recorded } from '../history.js';
 import type { BusyKey, BusyReport } from './busy-keys.js';
 
-/** What all hosts have in common. The first sets `shards` and `isDurable`, and the latest sets the rest. */
+/** The settings that all hosts share. The first host sets `shards` and `isDurable`, and the latest sets the rest. */
 export interface Terms {
   readonly shards: number;
   readonly isDurable: boolean;
@@ -26,14 +26,14 @@ export interface ShardHost {
   readonly isCache?: boolean;
   /** The shards of which it finds a log in its directory. */
   logs: readonly number[];
-  /** See `ShardLayer.offer`. */
+  /** What its program has, as values by name: see agreeing.ts. */
   offer?: ReadonlyMap<string, string>;
 }
 
 /** The placement of the group that begins at one shard. A node is its member while it is `staying` or `outgoing`. */
 export interface Slot {
   staying: string[];
-  /** These leave when all that stay have the state. */
+  /** These leave when all nodes in `staying` have the state. */
   outgoing: string[];
   /** The nodes that have reported that they have the state. */
   holders: string[];
@@ -43,23 +43,26 @@ export interface Slot {
   last: string[];
   recorded: Recorded | undefined;
   /**
-   * `begun`: it has had a state, so it must not begin empty. `given-up`: it begins without waiting for anybody.
-   * `inside`: the group of an earlier slot holds the shard, and this one is empty.
+   * `begun`: it has had a state, so it must not begin empty. `given-up`: its state was abandoned, so it begins without
+   * waiting for the last holders. `inside`: the group of an earlier slot holds the shard, and this slot is unused.
    */
   phase: 'new' | 'begun' | 'given-up' | 'inside';
   /** True from a split until all members of this new group have the state. It serves nothing meanwhile. */
   isGathering?: true;
-  /** True while its state holds shards of the next group, as when it was forced back before a split. It serves nothing. */
+  /**
+   * True while its range overlaps the next group, as when an operator has forced a log from before a split. It serves
+   * nothing.
+   */
   overreaches?: true;
-  /** The node that deletes such a group, since it waits for a founder that has gone. */
+  /** The node that has to delete this new group of a split, since the group waits for the log of a founder that has gone. */
   clearer?: string;
-  /** The end of a vacancy, and 0 until a message has set that: see vacancies.ts. */
+  /** Until then a departed holder's place is kept for it; 0 until a message has set the time. See vacancies.ts. */
   vacantUntil?: number;
 }
 
-/** Idle logs in the directory of one node: see closing.ts. */
+/** A node's report of logs in its directory that its program does not open: see closing.ts. */
 export interface Sighting extends IdleLogs {
-  /** Its end, while hosts run. */
+  /** When it expires. The time runs only while there are hosts. */
   until?: number | undefined;
 }
 
@@ -73,24 +76,24 @@ export interface PlacementState {
   slots: Slot[];
   /** The name of the actors, if their groups may hold several shards: see table.ts. */
   name?: string;
-  /** How often a child was deleted. A report from before that may tell of its state, and so does not count. */
+  /** How often the new group of a split was deleted. It fences older reports, which may describe the deleted state. */
   clearings?: number;
   /** True once a host has had many rows of these actors in a store. */
   isBulky?: true;
-  /** When shards may move for balance: null if they may, and 0 until a message has set the time. */
+  /** The end of the cooldown before rebalancing: null if it is over, and 0 until a message has set the time. */
   calmAt: number | null;
-  /** True from a host's departure until the calm. */
+  /** True from a host's departure until the end of the cooldown. */
   isRestarting: boolean;
   /** True if no move would improve the placement. */
   isBalanced: boolean;
-  /** See agreeing.ts. */
+  /** The values that the hosts' programs have in common: see agreeing.ts. */
   agreed?: ReadonlyMap<string, string>;
   recalled?: readonly string[];
   /** Until then the agreement expects further hosts. Absent afterwards. */
   gatheredAt?: number;
   /** The latest first. */
   sightings?: Sighting[];
-  /** Only for people: see busy-keys.ts. */
+  /** For diagnostics only: see busy-keys.ts. */
   busy?: readonly BusyKey[];
 }
 
@@ -98,7 +101,7 @@ export interface PlacementState {
 export interface Report {
   readonly kind: 'report';
   readonly node: string;
-  /** With its first report: also the shards that the domain's ledger knows. */
+  /** Only in a host's first report. `begun` are the shards that the domain has on record as durable groups. */
   readonly hello?: {
     terms: Terms;
     zone: string;
@@ -115,19 +118,19 @@ export interface Report {
   readonly intact?: readonly number[];
   readonly logs?: readonly number[];
   readonly shards: readonly (readonly [shard: number, status: ReplicaStatus])[];
-  /** For node/hurrying.ts. The placement ignores it. */
+  /** Small shards that the other hosts may join at once: see node/hurrying.ts. The placement ignores it. */
   readonly small?: readonly number[];
 }
 
-/** The history of the state that a host has, or `stuck` if it cannot get one, or null. */
+/** The history of a host's replica; `stuck` if it cannot get a valid one; null if it has none, but could get one. */
 export type ReplicaStatus = History | 'stuck' | null;
 
-/** A call of a keyed actor that holds its shard up at one node. `label` and `hash` stand for the key. */
+/** A call of a keyed actor that blocks its shard at one node. `label` and `hash` stand for the key. */
 export interface SlowCall extends Omit<BusyKey, 'rate'> {
   readonly hash: number;
   readonly millis: number;
   readonly isRunning: boolean;
-  /** Set for a layer's method, which holds up only its own key. */
+  /** Set for a layer's method, which blocks only its own key. */
   readonly method?: string;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Which group holds which shards (rule Z14). A group holds a range of them, and has the name and the slot of the first.
- * The slots of the others are `inside`.
+ * The routing table: which group holds which shards. A group holds a range of them, and has the name and the slot of the
+ * first. The slots of the others are `inside`.
  */
 import { widthOf } from '../history.js';
 import { emptySlot, type Slot } from './state.js';

@@ -1,23 +1,23 @@
 /**
- * A host that goes leaves a *vacancy* in its groups if they have much data on disk (rule Z4). For a while only a host with a
- * log fills that, so a restart moves nothing to a spare host and back.
+ * Delays repair during a restart. If the groups have much data on disk, a departed host leaves a *vacancy* in them. For a
+ * while only a host with a log may fill that, so nothing moves to a spare host and back.
  *
  * Invariant: a vacancy counts only while the group lacks one replica and has two others.
  */
 import type { PlacementState, Slot } from './state.js';
 
-/** Call it before a node is taken out of those that stay. */
+/** Opens a vacancy if one is due. Call it before the node is removed from `staying`. */
 export function vacate({ isBulky }: PlacementState, slot: Slot, node: string): void {
   if (isBulky && slot.staying.includes(node) && slot.holders.includes(node)) slot.vacantUntil ??= 0;
 }
 
-/** True while a group waits for its last holder to come back. */
+/** True while a group waits for a departed holder to come back. */
 export function isVacant({ vacantUntil, staying, holders }: Slot, replicas: number): boolean {
   if (vacantUntil === undefined || staying.length !== replicas - 1) return false;
   return staying.length >= 2 && staying.every((node) => holders.includes(node));
 }
 
-/** Gives new vacancies their time, and ends those that are filled or whose time is up. */
+/** Sets the expiry of new vacancies, and ends those that are filled or have expired. */
 export function timeVacancies({ slots, terms }: PlacementState, time: number): void {
   for (const slot of slots) {
     if (slot.vacantUntil === undefined || !terms) continue;

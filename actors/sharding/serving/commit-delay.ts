@@ -13,10 +13,10 @@ const commitsMin = 8;
 const share = 0.9;
 /** The bounds of a wait, in milliseconds. No timer can keep a shorter one. */
 const waitMillis = { least: 1, most: 20 };
-/** A wait is in vain unless half of the callers come back. Then so many rounds do not wait. The number doubles each time. */
+/** A wait has failed unless half of the callers come back. Then so many rounds skip it. The number doubles each time. */
 const pauseRounds = { least: 1, most: 64 };
 
-/** The delay of one tenure. */
+/** The delay of one coordinator's rounds of group commit. */
 export class CommitDelay {
   #expected = 0;
   #worthwhile = 0;

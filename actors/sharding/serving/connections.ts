@@ -1,6 +1,6 @@
 /**
- * Connections from any process to a service of a shard's holder (rule Z11). All that one node has for another in a turn
- * shares one point-to-point message. Those are reliable while both nodes stay in the domain.
+ * Connections from any process to a service of a shard's holder. All that one node has for another in a turn of the event
+ * loop shares one point-to-point message. Those are reliable while both nodes stay in the domain.
  */
 import type { NodeId } from '../../../lib/ids.js';
 import { objectionTo } from '../../groups/host/callbacks/authorizing.js';
@@ -26,7 +26,7 @@ type Frame = Cells[number][];
 /** `hello` has the shard, the service and the first shard of the group, and `close` may have a refusal. */
 const Step = { message: 0, hello: 1, open: 2, close: 3 } as const;
 
-/** A client's wish for a connection. */
+/** A client's standing request for a connection. It reconnects whenever the server changes. */
 interface Dialer {
   readonly shard: LocalShard;
   readonly service: ServiceName;
@@ -140,7 +140,7 @@ export class Connections {
     private readonly serviceFor: (wish: Wish) => Acceptor | undefined,
   ) {}
 
-  /** See `LayerPort.dialer`. */
+  /** Returns the function that starts to connect, and to reconnect until an error. */
   dialer(dialer: Dialer): () => void {
     return () => {
       if (this.#dialers.has(dialer)) return;

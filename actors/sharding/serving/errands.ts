@@ -1,6 +1,6 @@
 /**
- * An *errand* is a question to a layer that this process has not spawned. It knows neither that layer's shards nor their
- * holders, so it asks a member of the placement.
+ * An *errand* is a request to objects that this process has not spawned. It knows neither their shards nor their holders,
+ * so it forwards the request to a member of their placement.
  */
 import type { NodeId } from '../../../lib/ids.js';
 import { groupsMax } from '../../../lib/limits.js';
@@ -19,7 +19,7 @@ const retryMillis = 50;
 /** The answer, or the reason why there is none. Undefined if another process should be asked. */
 type Outcome = Cells | string | undefined;
 
-/** No actors have such a name. */
+/** The address on the wire. Its prefix keeps it apart from all names of actors. */
 function spelled(address: string | number): string {
   return `\0errand ${JSON.stringify(address)}`;
 }
@@ -48,7 +48,7 @@ export function serveErrands({ host, settings }: Sharding): () => void {
   });
 }
 
-/** See `LayerPort.sendErrand`. */
+/** Asks the members of a placement in turn, until one answers. It may run twice. A text says why no answer has come. */
 export async function sendErrand(
   sharding: Sharding,
   name: string,
@@ -72,7 +72,10 @@ export async function sendErrand(
   return [...obstacles].join('; ') || `no process that has spawned '${name}' has answered within ${millis} ms`;
 }
 
-/** See `LayerPort.isLeftBehind`. A ledger that is full or was damaged may lack groups that exist. */
+/**
+ * True if these actors had this epoch before a restore, and were not restored. If the domain's record of durable groups
+ * is full or was damaged, it may lack groups that exist, so the answer is false.
+ */
 export function isLeftBehind({ incarnation: { core } }: Host, name: string, epoch: string): boolean {
   if (!core?.domain || core.domain.groups.has(name) || epoch.startsWith(`${core.domain.id}/`)) return false;
   const { ledger, recovered } = core.membership;

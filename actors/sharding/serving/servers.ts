@@ -15,7 +15,10 @@ export type ServiceName = 'watch' | 'term';
 /** One membership of a node in a shard's group. */
 export type Server = GroupState['members'][number];
 
-/** The holders take turns, but a watcher's own replica saves all hops. */
+/**
+ * The member that serves a shard. Coordinators are spread over the holders, but a watcher uses its own replica if it has
+ * one.
+ */
 export function serverOf(sharding: Sharding, { head }: LocalShard, service: ServiceName): Server | undefined {
   const { group, number } = head;
   const { incarnation } = sharding.host;
@@ -24,7 +27,7 @@ export function serverOf(sharding: Sharding, { head }: LocalShard, service: Serv
   const holders = knownPlacement(sharding)?.slots[number]?.holders ?? [];
   const able = state.members.filter(({ node }) => holders.includes(node));
   const own = service === 'watch' ? able.find(({ node }) => node === incarnation.id) : undefined;
-  // each change of the coordinator repeats the open calls, so a move is to cause only one
+  // each change of the coordinator repeats the open calls, so joiners are left out, and a move causes only one
   const eligible = able.length < state.members.length ? { ...state, members: able } : state;
   const chosen = eligible.members[coordinatorOf(incarnation.domain, eligible)];
   return own ?? able.find((each) => each === chosen) ?? able[0];
@@ -36,7 +39,7 @@ export function isAmong({ host }: Sharding, { group }: LocalShard, { node, joine
   return members.some((each) => each.node === node && each.joined === joined);
 }
 
-/** True if a member has the state of its shard that counts. */
+/** True if a member is in its group with a valid state, and is not fenced. */
 export function canServe(member: LocalMember): boolean {
   return isSettled(member) && isJoined(member) && !isFenced(member);
 }
@@ -71,7 +74,10 @@ export class Service {
     return false;
   }
 
-  /** Reads a state with all that is confirmed. Resolves when no crash can take that state back, if the service goes on. */
+  /**
+   * Reads a state with all confirmed writes. Resolves when no crash can undo that state, provided that `check` still
+   * passes.
+   */
   protected async readSafely<Result>(f: (state: ShardState) => Result): Promise<Result> {
     const result = await readMember(this.member, f, { lease: true });
     if (this.member.isDurable) await flush(outside(this.member.ref));

@@ -31,7 +31,7 @@ interface Running {
   begunAt: number;
 }
 
-/** Sharded actors get this with their layer, or with their first watcher. */
+/** Made at the spawn if the actors have a layer, and otherwise for their first watcher. */
 export class Services implements LayerPort {
   readonly connections: Connections;
   readonly agreement: LayerPort['agreement'];
@@ -149,7 +149,7 @@ export class Services implements LayerPort {
     running.terms?.touch(shard - running.first, key);
   }
 
-  /** See `Sharding.isDormant`. */
+  /** True if this node coordinates the shard, but has started no term, since the shard has no work. */
   isDormant({ head, number }: LocalShard): boolean {
     return this.#running.get(head.group)?.terms?.isDormant(number - head.number) === true;
   }

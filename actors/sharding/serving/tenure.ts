@@ -1,10 +1,10 @@
 /**
- * The time for which this node coordinates a group's shards (rule Z12). It begins with a claim in the group's order, which
- * voids all later commits of earlier ones. Commits have consecutive numbers, so one that is left out voids those that were
- * built on it.
+ * A *tenure* is the time for which this node coordinates a group's shards, like a leader's term in Raft. It begins with a
+ * *claim* in the group's total order, which fences the commits of earlier coordinators. Commits have consecutive numbers,
+ * so a gap voids those that were built on the missing one.
  *
- * Packets and syncs cost the same for one commit as for many. So in a packed group the commits of all shards wait until the
- * last *round* is confirmed, and then leave together.
+ * Packets and syncs cost the same for one commit as for many. So a packed group uses group commit: the commits of all
+ * shards wait until the last *round* is confirmed, and then leave together.
  */
 import { Queue } from '../../../lib/queue.js';
 import { sleep } from '../../groups/host/runtime/sleep.js';
@@ -20,18 +20,18 @@ import { isHeld } from '../../groups/member/composing/hold.js';
 
 /** A round with so many commits gains nothing by waiting. */
 const roundCommits = 256;
-/** A tenure looks for the end of a hold this often, in milliseconds. */
+/** In a restored backup, a tenure polls this often whether an operator has released the pending work. In milliseconds. */
 const holdMillis = 250;
 
 /** A tenure of this node. */
 export class Tenure extends Service {
-  /** True if it has begun during the hold of a restored copy. */
+  /** True if it has begun in a restored backup whose pending work was not yet released. */
   isHeld = false;
   /** 0 until the claim is confirmed. */
   #id = 0;
   #commits = 0;
   readonly #unsent = new Queue<ShardMessage>();
-  /** The number of the last multicast, while it is sure not to have left. */
+  /** The number of the last multicast, while it is sure not to have been sent yet; otherwise 0. */
   #fresh = 0;
   /** The round that has not begun, and whether it is about to. */
   #next: Deferred<boolean> | undefined;
@@ -53,7 +53,7 @@ export class Tenure extends Service {
     return this.check(term?.node === this.member.host.incarnation.id);
   }
 
-  /** The next tenure takes over the work that was held. */
+  /** Ends this tenure at the release. The next one starts the work that was held back. */
   #endWithHold(): void {
     if (this.check(isHeld(this.member)))
       this.member.host.runtime.after(holdMillis, () => this.#endWithHold(), 'background');
@@ -63,7 +63,7 @@ export class Tenure extends Service {
     return super.check(isWanted) && super.check(this.#id === 0 || this.state.term?.id === this.#id);
   }
 
-  /** See `Term.commit`. `offset` is the shard's place in the group. */
+  /** Replicates a commit. `offset` is the shard's place in the group. */
   commit(offset: number, key: string, commit: unknown): void {
     const number = ++this.#commits;
     const message: ShardMessage =
@@ -73,7 +73,10 @@ export class Tenure extends Service {
     void this.confirmed();
   }
 
-  /** See `Term.confirmed`. */
+  /**
+   * Resolves with true when the commits so far are safe from any crash, and this node was still the coordinator at the
+   * call.
+   */
   confirmed(): Promise<boolean> {
     if (!this.sharding.settings.isPacked) return this.#round();
     this.#next ??= deferred();
@@ -119,7 +122,10 @@ export class Tenure extends Service {
     return millis === undefined ? undefined : sleep(this.member.host.runtime, millis);
   }
 
-  /** Sends the commits up to this one. One that leaves now proves the tenure. Without one, a lease or a round trip has to. */
+  /**
+   * Sends the commits up to this one, and checks that this node still leads. The delivery of a commit that leaves now
+   * proves that. Without one, it takes a lease or a round trip.
+   */
   #prove(commits: number): Promise<unknown> {
     const { outbox, isDurable } = this.member;
     const unsent = this.#unsent;

@@ -1,4 +1,7 @@
-/** One shard's share in a tenure, as its layer sees it. It ends with the tenure, or when a split takes the shard away. */
+/**
+ * One shard's term, as its layer sees it. It ends when this node stops coordinating the group, or a split takes the shard
+ * away.
+ */
 import { setMaxListeners } from 'node:events';
 import { must } from '../../../lib/assert.js';
 import { sendsBytesMax, sendsMax } from '../../../lib/limits.js';
@@ -27,11 +30,11 @@ export class OwnTerm extends Service implements Term<unknown, unknown, unknown> 
     readonly wasBlank: boolean,
   ) {
     super(tenure.sharding, tenure.member, offset);
-    // each part of a layer ends with the term
+    // many parts of a layer listen for the end of the term
     setMaxListeners(32, this.signal);
     this.#lastPart = must(partAt(this.state, offset), 'the part of a new term');
     const { copied } = this.#lastPart;
-    // the term outlives a release for a moment, and nothing may overtake the released work then
+    // the term outlives an operator's release for a moment, and nothing may overtake the released work then
     const holds = (stamp: number): boolean => tenure.isHeld && (!isHeld(this.member) || isCopied(this.#part, stamp));
     this.copy = copied && { mark: copied.mark, isHeld: tenure.isHeld, holds };
   }

@@ -1,14 +1,14 @@
 /**
- * The terms of one tenure. A shard that its layer finds blank is *dormant*: its term begins only with its first connection
- * or message.
+ * The terms of a group's shards, while this node is the group's coordinator (its *tenure*). A shard without work is
+ * *dormant*: its term begins lazily, with its first connection or message.
  *
- * Invariant: a dormant shard has applied nothing since it was found blank.
+ * Invariant: a dormant shard has applied nothing since it was found to have no work.
  */
 import { partAt, partsOf } from '../shard/state.js';
 import type { Tenure } from './tenure.js';
 import { OwnTerm } from './term.js';
 
-/** Make it when the tenure has begun. Shards go by their places in the group. */
+/** Make it when the tenure has begun. Shards are given by their offsets in the group. */
 export class Terms {
   readonly #begun = new Map<number, OwnTerm>();
   /** The shards that have had a message, and whose terms are about to begin. */
@@ -47,7 +47,10 @@ export class Terms {
     return term?.check() ? term : undefined;
   }
 
-  /** See `Term.onApply`. No term begins inside the replica's function. */
+  /**
+   * Tells a shard's term that a message is being applied, or wakes the shard afterwards: no term begins inside the
+   * replica's function.
+   */
   touch(offset: number, key: string): void {
     const term = this.#begun.get(offset);
     if (term?.signal.aborted === false) return term.onApply?.(key);

@@ -1,6 +1,6 @@
 /**
- * A holder's part in `watch` (rule Z13). Each process has one *update* under way at most, with the latest states of its
- * changed keys. So a slow one skips states, and costs no memory.
+ * The server's side of `watch`. Each client has at most one *update* in flight, with the latest states of its changed
+ * keys. So a slow client skips states, and costs no memory.
  */
 import { sleep } from '../../groups/host/runtime/sleep.js';
 import { hash } from 'node:crypto';
@@ -13,12 +13,12 @@ import { type Part, partAt, type ShardState } from '../shard/state.js';
 import { mayLag, statesIn, storeOf } from '../shard/store.js';
 import { Service } from './servers.js';
 
-/** What a watching process says. `want` asks for a key's present state or a layer's view, and for later ones. */
+/** What a client sends. `want` subscribes to a key's state or to a layer's view. `next` acknowledges an update. */
 export type ToHolder = readonly [verb: 'want' | 'drop', key: string, view?: string | undefined] | readonly ['next'];
 
 /**
- * An update has states, the keys that may lag, and then the number of `want`s that it answers. A text says why a state
- * cannot be sent.
+ * An update has states, the keys that may lack a committed transaction, and then the number of `want`s that it answers. A
+ * text says why a state cannot be sent.
  */
 export type ToWatcher =
   | readonly [key: string, state: Uint8Array | string, view?: string]
@@ -52,7 +52,7 @@ interface Subscriber {
   /** By key and view. Most changes of a key leave most views as they are. */
   readonly views: Map<string, Map<string, Sent>>;
   readonly changed: Set<string>;
-  /** By key: how the views begin that are stale and not yet marked so. */
+  /** By key: the prefixes of the views that are stale and not yet marked so. */
   readonly written: Map<string, Set<string>>;
   wants: number;
   isBusy: boolean;
@@ -153,7 +153,7 @@ export class Watched extends Service {
     );
     const unchecked = [...changed];
     const lagging: ToWatcher[] = [];
-    // only the first read counts: a later one may find a key caught up whose views have left already
+    // only the first read checks for lag: a key may catch up later, after its stale views were sent
     const look = (state: ShardState): Part | undefined => {
       const part = partAt(state, this.offset);
       for (const key of unchecked.splice(0)) if (part && mayLag(this.sharding.settings, part, key)) lagging.push([key]);

@@ -1,4 +1,4 @@
-/** A watching process's part in `watch` (rule Z13). All its subscribers of one shard share a connection. */
+/** The client's side of `watch`. All subscribers of one shard in a process share a connection. */
 import type { Subscriber } from 'rxjs';
 import { Queue } from '../../../lib/queue.js';
 import { GroupRefused, NotEncodable } from '../../groups/errors/errors.js';
@@ -15,7 +15,7 @@ interface Audience {
   last?: Uint8Array;
 }
 
-/** Gets the answer to a `want`, which says whether the key may lag. */
+/** Gets the answer to a `want`, which says whether the key may lack a committed transaction. */
 type Answered = (lags?: boolean) => void;
 
 /** This process's subscriptions to the keys of one shard. */
@@ -23,7 +23,7 @@ export class Watching {
   readonly #audiences = new Map<string, readonly Audience[]>();
   /** The `want`s that no update has answered yet. */
   readonly #wants = new Queue<readonly [key: string, view: string | undefined, then?: Answered | undefined]>();
-  /** By key: the last of those who wait until it has caught up. */
+  /** By key: the tail of the queue of callbacks that wait until it has caught up. */
   readonly #delayed = new Map<string, Promise<void>>();
   readonly #dial: () => void;
   #connection: Connection | undefined;
@@ -66,7 +66,10 @@ export class Watching {
     this.#want(key, view, (lags = false) => this.#inTurn(key, lags, begin));
   }
 
-  /** See `LayerPort.whenWatched`. A call has had its key after all earlier transactions, so it need not catch up. */
+  /**
+   * Calls `then` once a key's watchers have all that is confirmed now. It follows a call, which ran after all earlier
+   * transactions of the key, so there is nothing to catch up with.
+   */
   whenCurrent(key: string, then: () => void): void {
     const any = this.#audiences.get(key)?.[0];
     if (any) this.#want(key, any.view, () => this.#inTurn(key, false, then));
@@ -77,7 +80,7 @@ export class Watching {
     return this.#audiences.get(key)?.find((each) => each.view === view);
   }
 
-  /** A key that may lag catches up first (rule Y8). Only those who come later for that key wait too. */
+  /** Calls `then` in order. A key that may lack a committed transaction catches up first, which delays only that key. */
   #inTurn(key: string, lags: boolean, then: (error?: unknown) => void): void {
     const earlier = this.#delayed.get(key);
     if (!lags && !earlier) return then();

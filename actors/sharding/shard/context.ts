@@ -75,7 +75,7 @@ export class KeyedCall implements KeyedContext<unknown> {
     return call.#state;
   }
 
-  // getters, so that a function may take them apart
+  // getters, so that a function may destructure its context
   get remove(): () => void {
     return () => {
       const why = 'the call that got this context has ended; make it before you return';
@@ -126,17 +126,20 @@ export class KeyedCall implements KeyedContext<unknown> {
     return this.#ctx.send;
   }
 
-  /** See `ShardLayer.commit`. */
+  /** Exempts this call's sends from the limits of the outbox, since a commit must not fail. */
   passLimits(): void {
     stagedFor(memberOfCall(this.#ctx), this.#ctx, 'send', 'message').passesLimits = true;
   }
 
-  /** See `Term.copy`. */
+  /** Names the copy, in a backup that was restored under another domain name. */
   get copyMark(): string | undefined {
     return this.#part.copied?.mark;
   }
 
-  /** Lets so many of the call's first sends and stamps count as work from the backup. */
+  /**
+   * In such a copy: marks the call's first sends and stamps as work from the backup, which waits for an operator's
+   * release.
+   */
   holdEffects(sends: number, stamps: number): void {
     stagedFor(memberOfCall(this.#ctx), this.#ctx, 'send', 'message').sendsOfBackup = sends;
     this.#stampsOfBackup = stamps;

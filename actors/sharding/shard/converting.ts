@@ -1,7 +1,7 @@
 /**
- * Gives durable shards their layer's store. A new shard begins with it. One from an old log replays without it, and then a
- * claim moves its states there, so that has one position in the log and no term spans it. A parting stays as it is: its
- * child's first claim converts it.
+ * Moves the states of durable shards into their layer's store on disk. A new shard begins with a store. One from an old
+ * log replays without it, and a coordinator's claim then converts it. So the conversion has one position in the log, and
+ * no term spans it. A split-off half stays as it is: its child's first claim converts it.
  */
 import type { LocalMember } from '../../groups/host/local-member.js';
 import { nextRound } from '../../groups/host/runtime/run-loop.js';

@@ -1,9 +1,12 @@
-/** What a group of shards notes as the hold of a restored copy begins: see member/composing/hold.ts. */
+/**
+ * A backup that is restored under another domain name *holds* its pending work until an operator releases it. This marks
+ * which work of a group of shards stems from the backup.
+ */
 import type { OnHold } from '../../groups/member/composing/hold-deadlines.js';
 import { heldBequest } from '../../groups/member/composing/split-state.js';
 import { type Part, partsOf, type ShardState } from './state.js';
 
-/** A child that has yet to begin from the parting is held too, and needs a release of its own. */
+/** The half of an unfinished split is held too, and its child needs a release of its own. */
 export const holdShards: OnHold<ShardState> = (state, isHeld, mark) => {
   if (!isHeld) return;
   const { parting } = state;

@@ -1,4 +1,4 @@
-/** Tells the shards of keyed actors from those of objects. Either would replay the other's log to a wrong state (rule U9). */
+/** Tells the shards of plain keyed actors from those of objects. Either would replay the other's log to a wrong state. */
 import type { Host } from '../../groups/host/host.js';
 import type { Settings } from '../settings.js';
 import type { ShardState } from './state.js';
@@ -15,7 +15,7 @@ export function otherKind(hasLayer: boolean): string {
   return `its name is in use for ${what}: open it with ${call}, or take another name`;
 }
 
-/** Looks at a message that a layer is about to apply to a state without a claim. */
+/** Checks a message that a layer is about to apply to a state that has never had a coordinator. */
 export function noteUnclaimed({ extensions }: Host, { layer }: Settings, state: ShardState, message: unknown): void {
   const [key, given] = Array.isArray(message) ? (message as unknown[]) : [];
   if (hasPlainActors(state) || (typeof key === 'string' && layer?.knows?.(given) === false))

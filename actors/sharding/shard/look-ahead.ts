@@ -11,7 +11,7 @@ import { storeOf } from './store.js';
 
 const ignore = (): undefined => undefined;
 
-/** For one node's groups of some actors. */
+/** The read-ahead for one node's groups of the same actors. */
 export class LookAhead {
   /** By the first shard of a group: the positions that the last look has covered. */
   readonly #seen = new Map<number, { readonly after: number; readonly last: number }>();

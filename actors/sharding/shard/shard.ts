@@ -46,7 +46,10 @@ export type ShardMessage = KeyedMessage | ShardCommand;
 /** The reply to `read`: the position, and the actor's state and version if it has begun. */
 export type ReadReply = readonly [position: number, state?: unknown, version?: number];
 
-/** Wraps the reply to `read`, `count` or `keys` if `ShardLayer.mayLag`. Its reader waits, so that the group need not. */
+/**
+ * Wraps the reply to `read`, `count` or `keys` if the shard may lack a committed transaction. The reader then waits and
+ * asks again, so that the group need not block.
+ */
 export interface Lagging {
   readonly lagging: unknown;
 }
@@ -58,7 +61,7 @@ export function initialOf({ initialState, initialStateFunc, isImmutable }: Setti
   return isImmutable ? state : copyOfValue(state);
 }
 
-/** Is told as a member begins to apply a message for a key of a shard, or a command that may concern all keys. */
+/** Called as a member begins to apply a message for a key of a shard, or a command that may concern all keys. */
 export type Watch = (ctx: ReplicatedContext<ShardMessage>, shard: number, key?: string, commit?: unknown) => void;
 
 const watchedCommands: readonly unknown[] = ['clear', 'purge', 'claim', 'split', 'parted'];
@@ -94,7 +97,7 @@ export function shardFunction(
     const offset = isCommit ? committedAt : shardOf(key, name.shards) - name.shard;
     const part = partAt(state, offset);
     if (!part) {
-      // the terms of the other shards go on
+      // a split has taken the shard away. Its commit still counts, so that those of the other shards stay consecutive
       if (isCommit) term.commits += 1;
       else refuseAsMoved(ctx);
       return state;
@@ -150,7 +153,10 @@ async function commitLater(call: KeyedCall, before: unknown, result: unknown): P
   return KeyedCall.commit(call, before, await result);
 }
 
-/** Removes those of these actors whose states cannot be sent. Each later message is checked too, until a joiner has come. */
+/**
+ * Removes those of these actors whose states cannot be serialized. Later results are checked too, until a member has
+ * joined.
+ */
 async function purge(
   state: ShardState,
   part: Part,

@@ -1,6 +1,6 @@
 /**
- * What the replicas do in a split (rule Z15). At one position the parent freezes its last shards as a *parting*. The child
- * begins from a copy of that, and then the parent drops it.
+ * What the replicas do in a split. At one position of the total order, the *parent* group freezes its last shards as a
+ * *parting*. The *child* group begins from a copy of that, and then the parent drops it.
  */
 import { type ShardName, siblingOf } from '../../../lib/shard-names.js';
 import type { LocalMember } from '../../groups/host/local-member.js';
@@ -24,7 +24,10 @@ export function withRange({ origin, points, isPurging }: History, { others, part
   };
 }
 
-/** Gives up the shards from `at` on. Does nothing unless the group has those, others too, and no parting. */
+/**
+ * Freezes the shards from `at` on. Does nothing unless `at` is inside the group's range, and no earlier split is
+ * unfinished.
+ */
 export function split(member: LocalMember, state: ShardState, { shard, shards }: ShardName, at: number): void {
   const { others, history, lastTimer, lastStamp, isWritten } = state;
   const kept = at - shard - 1;
@@ -61,7 +64,7 @@ export async function childOf(parting: Parting, pause: () => Promise<void>): Pro
   const parts: Part[] = [];
   for (const { actors, ...rest } of parting.parts) {
     parts.push({ actors: new Map(actors), ...copyWith(rest, (data) => ({ ...data, changes: new Map(data.changes) })) });
-    // nothing holds a volume for the child before it has its state
+    // a stored shard must not pause: nothing pins its volume for the child until the child has its state
     if (!isStored(rest)) await pause();
   }
   const [first, ...others] = parts;

@@ -3,7 +3,7 @@ import type { Bequest } from '../../groups/member/composing/split-state.js';
 import type { History } from '../history.js';
 import type { TimerIndex, TimerName } from './timers.js';
 
-/** What a group has of one shard. */
+/** The state of one shard within its group. */
 export interface Part {
   /** The state of each actor, by key. */
   readonly actors: Map<string, unknown>;
@@ -12,11 +12,14 @@ export interface Part {
   shared?: unknown;
   /** If the shard has begun in another group: the origin of that group's history. */
   firstEpoch?: string;
-  /** In a copy under another domain name: its mark, the last stamp of the backup, and later ones of work from there. */
+  /**
+   * In a backup that was restored under another domain name: the mark of that copy, the last `ctx.stamp` of the backup,
+   * and the later stamps of work that stems from it.
+   */
   copied?: { readonly mark: string; readonly lastStamp: number; readonly stamps: readonly number[] };
 }
 
-/** The shards that a group has split off, as they were then. It never changes. */
+/** The shards that a group has split off, frozen at the split. The parent keeps them until the child has enough replicas. */
 export interface Parting extends Readonly<Pick<ShardState, 'lastTimer' | 'lastStamp' | 'isWritten'>> {
   readonly first: number;
   readonly parts: readonly Part[];
@@ -32,7 +35,7 @@ export interface ShardState extends Part {
   /** In a packed group: the parts of the shards that follow the first. */
   readonly others?: Part[];
   parting?: Parting;
-  /** In a group that was split off: what its first view takes over, and the epoch that it continues. */
+  /** In the child of a split: the timers and counters that it inherits in its first view, and the epoch that it continues. */
   bequest?: Bequest;
   readonly parentEpoch?: string | undefined;
   /** The position of that split in its parent. */
@@ -43,7 +46,7 @@ export interface ShardState extends Part {
   lastStamp: number;
   /** True once an actor has had a message. */
   isWritten: boolean;
-  /** With a layer: the last claim, with the number of its commits. */
+  /** With a layer: the term of the latest coordinator, with the number of commits that were applied in it. */
   term?: { readonly id: number; readonly node: string; commits: number };
 }
 
@@ -86,7 +89,7 @@ export function partsOf(state: ShardState): Part[] {
   return [state, ...(state.others ?? [])];
 }
 
-/** The part of the shard that is so far behind the group's first; undefined if the group does not serve that. */
+/** The part of the shard at this offset from the group's first; undefined if the group does not serve that. */
 export function partAt(state: ShardState, offset: number): Part | undefined {
   return offset === 0 ? state : state.others?.[offset - 1];
 }

@@ -15,7 +15,10 @@ export function storeOf({ layer }: Settings, { shared }: Part): LayerStore | und
   return shared === undefined ? undefined : layer?.storeOf?.(shared);
 }
 
-/** See `ShardLayer.mayLag`. Ask before a store is read, since that may give later states. */
+/**
+ * True if the shard may lack a transaction that another has committed. Ask before reading a store, which may give later
+ * states.
+ */
 export function mayLag({ layer }: Settings, { shared }: Part, key?: string): boolean {
   return shared !== undefined && layer?.mayLag?.(shared, key) === true;
 }

@@ -2,9 +2,9 @@
 import { digestOf } from '../../groups/api/digest-of.js';
 import type { ShardState } from './state.js';
 
-/** Those keys, for one node's groups of some actors. They are no part of a state, and outlast upgrades and reloads. */
+/** The touched keys of one node's groups. They are not replicated, and outlast upgrades and reloads. */
 export class TouchedKeys {
-  /** By the index of timers, which a state keeps in an upgrade. */
+  /** By a state's index of timers, which keeps its identity when an upgrade replaces the state. */
   readonly #keys = new WeakMap<ShardState['timers'], Set<string>>();
 
   reset({ timers }: ShardState): void {

@@ -1,6 +1,6 @@
 /**
- * Keyed actors whose states cannot be sent (rule Z8). The log tells of them soon. They work until their shard has to go
- * to another process, and then all replicas drop them at one point of the order.
+ * Keyed actors whose states cannot be serialized. The log soon warns of them. They work until their shard has to go to
+ * another process, and then all replicas drop them at the same point of the total order.
  */
 import { inspect } from 'node:util';
 import { SnapshotWriter } from '../../storage/codec/snapshot-writer.js';

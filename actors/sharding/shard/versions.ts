@@ -48,7 +48,10 @@ export function upgradeShard(
 
 type Convert = (actor: unknown, key: string) => unknown;
 
-/** A group with a new state for each actor. Those of a parting count too, since the child takes its parent's version. */
+/**
+ * A group's state with each actor's state converted. That includes a split-off half, since the child takes its parent's
+ * version.
+ */
 async function converted(
   runtime: Runtime,
   settings: Settings,
@@ -68,7 +71,7 @@ async function converted(
   };
 }
 
-/** The event loop goes on meanwhile. */
+/** Converts the actors of one shard, and yields to the event loop now and then. */
 async function convertedPart<Own extends Part>(
   { scheduler }: Runtime,
   { label }: Settings,
