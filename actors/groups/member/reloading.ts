@@ -28,7 +28,9 @@ export class Reloads<Code> {
     if (member.host.options.reload) member.extensions.set(Reloadable, new Reloadable(this, fixedIn(props), take));
   }
 
-  /** Gives the code to this parent's actor of the name, if there is one, and returns it. Throws {@link InvalidOption}. */
+  /**
+   * Gives the code to this parent's actor of the name, if there is one, and returns it. Throws {@link InvalidOption}.
+   */
   reload(host: Host, parent: object, name: string, props: object, code: Code): LocalMember | undefined {
     const member = livingMember(host, name);
     const known = member?.extensions.find(Reloadable);

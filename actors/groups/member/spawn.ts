@@ -83,7 +83,9 @@ export function spawnMember<State, Msg, Answer = unknown>(
   return spawnGroup('plain', parent, f as Behavior['f'], name, props as AnyProps);
 }
 
-/** Checks the arguments, and spawns the member. With the option `reload`, a running member gets the new code instead. */
+/**
+ * Checks the arguments, and spawns the member. With the option `reload`, a running member gets the new code instead.
+ */
 function spawnGroup(
   kind: GroupSettings['kind'],
   parent: Ref<never>,

@@ -11,7 +11,9 @@ function covers(one: HistoryPoint, other: HistoryPoint): boolean {
   return one.view >= other.view && one.position >= other.position;
 }
 
-/** Resolves when this replica's present state is on all disks; undefined if it is. Unlike a flush, it reports no loss. */
+/**
+ * Resolves when this replica's present state is on all disks; undefined if it is. Unlike a flush, it reports no loss.
+ */
 export function whenOnDisks({ replica }: LocalMember): Promise<void> | undefined {
   // a state that has just arrived or been replayed may lack its first view, which then covers it
   const seen = { view: replica.viewInfo?.id ?? 0, position: replica.position };

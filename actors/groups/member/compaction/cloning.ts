@@ -20,7 +20,9 @@ export async function* pagesOf(frozen: Pick<FrozenTablet, 'rows'>): AsyncIterabl
   }
 }
 
-/** Fills an empty volume with the rows of another, and gives each page once it is written. Rejects with `DiskFailed`. */
+/**
+ * Fills an empty volume with the rows of another, and gives each page once it is written. Rejects with `DiskFailed`.
+ */
 export async function* copyRows(source: Volume, target: Volume): AsyncIterable<readonly Row[]> {
   const frozen = source.freeze();
   try {

@@ -210,7 +210,7 @@ class Leader {
       allowance.draw(printsOf(state, hintsOf(member, this.#roundFrom)), this.#prints, [50, 2000]);
       if (allowance.draw((this.#sweep ??= printsOf(state)), this.#prints, [200, 20_000])) this.#sweep = undefined;
     } catch {
-      // a getter has thrown, which state-checks.ts reports
+      // a getter has thrown, which transfer/state-checks.ts reports
       this.#sweep = undefined;
     }
   }

@@ -37,7 +37,9 @@ import { isRecorded, noteEffects } from '../comparing/recording.js';
 import { tellingOf } from './actor-sends.js';
 import { traceEntered, traceSend, traceTimer } from './tracing.js';
 
-/** Throws {@link EffectRefused} unless the call with this context may have effects. Returns those that it has so far. */
+/**
+ * Throws {@link EffectRefused} unless the call with this context may have effects. Returns those that it has so far.
+ */
 export function stagedFor(
   member: LocalMember,
   ctx: object,

@@ -53,8 +53,8 @@ export function areSpans(said: unknown): said is Span[] {
 }
 
 /**
- * At the relay: takes that page from a target whose counter is at `taken`. Returns the number up to which the target has
- * this log's own sends. Notes in the link which of the next ones it lacks, and whether the comparison is over.
+ * At the relay: takes that page from a target whose counter is at `taken`. Returns the number up to which the target
+ * has this log's own sends. Notes in the link which of the next ones it lacks, and whether the comparison is over.
  */
 export function compare(log: SendLog, link: RelayLink, taken: number, spans: readonly Span[]): number {
   const from = link.confirmed;

@@ -96,7 +96,9 @@ export function traceEntered(member: LocalMember, view: ViewInfo): void {
   member.host.incarnation.trace?.record({ e: 'entered', ...placeOf(member, view), prev });
 }
 
-/** Passes on the chunks of a system state. After the last it notes their hash, by which the checker finds their origin. */
+/**
+ * Passes on the chunks of a system state. After the last it notes their hash, by which the checker finds their origin.
+ */
 export function traceSaved(
   member: LocalMember,
   systemState: SystemState,

@@ -40,7 +40,9 @@ const pauseMillisMax = 250;
 /** The log reports a target that has confirmed nothing for this long, in milliseconds. */
 const patienceMillis = 10_000;
 
-/** Fills the window. The last batch stays in `open` until {@link sendOpen}. Calls `wake` whenever the link has changed. */
+/**
+ * Fills the window. The last batch stays in `open` until {@link sendOpen}. Calls `wake` whenever the link has changed.
+ */
 export function transmit(member: LocalMember, stream: Stream, link: RelayLink, open: OpenBatches, wake: Wake): void {
   const { target, log } = stream;
   const channel = { member, replica: member.replica, target, log, link, wake };

@@ -119,7 +119,9 @@ export function refuseOtherVersion(member: LocalMember, logs: Iterable<OldLog>, 
   return false;
 }
 
-/** Stops the node if its group has begun from nothing, although this folder has an older state of it. True if it has. */
+/**
+ * Stops the node if its group has begun from nothing, although this folder has an older state of it. True if it has.
+ */
 export function refuseOtherHistory(member: LocalMember, { old }: WriteAheadLog, history: HistoryId): boolean {
   const older = [...old.values()].find(({ found }) => found.copy && compareOrigins(found.copy.history, history) < 0);
   if (!older || history.forced > 0) return false;

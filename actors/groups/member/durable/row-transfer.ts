@@ -85,7 +85,9 @@ function endingWith(loan: RowLoan, encoder: SnapshotEncoder): SnapshotEncoder {
   };
 }
 
-/** At the joiner: takes a chunk of such a transfer. False if it is of another kind. The joiner writes its own snapshot. */
+/**
+ * At the joiner: takes a chunk of such a transfer. False if it is of another kind. The joiner writes its own snapshot.
+ */
 export function takeLent(member: LocalMember, wal: WriteAheadLog, item: GroupItem & { kind: 'state' }): boolean {
   const { host, group, mailbox } = member;
   const { token, chunk, first, last } = item;

@@ -1,9 +1,10 @@
 /**
- * Lets a member apply its mailbox in *batches*: as many items as its share of the run loop's turn allows. pipeline.ts has
- * the steps for each item, and those at the end of a batch.
+ * Lets a member apply its mailbox in *batches*: as many items as its share of the run loop's turn allows. pipeline.ts
+ * has the steps for each item, and those at the end of a batch.
  *
- * The items and the state are in the {@link LocalMember}, not in nact's mailbox. So a function that throws loses one item
- * and not the whole batch, and a `dispatch` of the user goes straight to the group and never waits behind deliveries.
+ * The items and the state are in the {@link LocalMember}, not in nact's mailbox. So a function that throws loses one
+ * item and not the whole batch, and a `dispatch` of the user goes straight to the group and never waits behind
+ * deliveries.
  */
 import type { RequestId } from '../../../../lib/events.js';
 import { isGone } from '../../../../lib/member-phase.js';
@@ -18,7 +19,10 @@ import { takeBack } from '../repairing/mutation-guard.js';
 import { applyItem, finishBatch } from './pipeline.js';
 import { applyRun, isRun } from './runs.js';
 
-/** Applies items until there are none or the budget is spent. The batch outlasts the call if a function awaits something. */
+/**
+ * Applies items until there are none or the budget is spent. The batch outlasts the call if a function awaits
+ * something.
+ */
 export function runBatch(member: LocalMember, budget: Budget): void {
   if (isGone(member)) return;
   member.batch.becomeRunning();

@@ -1,4 +1,7 @@
-/** Messages to one member of a group. They have no place in the group's order, so they must not change a replicated state. */
+/**
+ * Messages to one member of a group. They have no place in the group's order, so they must not change a replicated
+ * state.
+ */
 import type { GroupItem } from '../../../../lib/events.js';
 import { isDiscarding } from '../../../../lib/member-phase.js';
 import { isPromise, call } from '../../host/callbacks/calls.js';

@@ -1,6 +1,6 @@
 /**
- * The path of a message through a replicated actor, from `dispatch` to the user's function and on to its answer. This file
- * has the order of the steps. The files beside it have the steps themselves.
+ * The path of a message through a replicated actor, from `dispatch` to the user's function and on to its answer.
+ * This file has the order of the steps. The files beside it have the steps themselves.
  *
  * A *member* is one node's replica of the actor. The *core* is the multicast protocol in lib/. It delivers *items*
  * (messages, views and progress reports) to the member's mailbox. A *receipt* is what `multicast` returns.
@@ -14,25 +14,25 @@
  *                          node/transport-actor.ts steps the core, and node/effects.ts passes its items on
  *
  *   at every member
- *   receive                serveAtOnce            clients' requests, notices and a donor's state transfer skip the mailbox
+ *   receive                serveAtOnce            requests, notices and outgoing state transfers skip the mailbox
  *                          noteArrival            bookkeeping that cannot wait for a busy actor
- *                          logAndPut              a durable member appends to its write-ahead log, without waiting for a sync
+ *                          logAndPut              a durable member appends to its write-ahead log, and awaits no sync
  *                          schedule               the run loop gives the member a batch (batch.ts)
  *   applyDelivery          discard                ends here if the member is discarding its state,
  *                          isRepetition           or has applied this request before,
  *                          applyProtocolMessage   or if the message is internal to the library
  *                          decode
- *                          callFunction           `ctx.reply` hands a reply to the core. `ctx.send` and `ctx.after` are staged
+ *                          callFunction           `ctx.reply` goes to the core. `ctx.send` and `ctx.after` are staged
  *                     ┌─   finishDelivery         commitCall: the new state, and the staged effects (calling/outcome.ts)
  *                     │                           markApplied: the position, and the receipt's `delivered`
- *        if it throws └►   failItem               rollBackCall, markApplied, and then the supervisor decides (failing.ts)
+ *        if it throws └►   failItem               rollBackCall, markApplied, then the supervisor decides (failing.ts)
  *   finishBatch            reportConsumed         flow control: gives the senders new credit
  *                          answerReads
  *                          relay, keepTime        the oldest member transmits sends and fires timers
  *
- *   the answer             The core sends a reply to the asker, where messages/asking.ts resolves the `ask`. In a durable
- *                          group it first waits until every member has the message on disk. A receipt's `durable`,
- *                          leased reads and `ctx.send` wait for that too: see answering/output-commit.ts.
+ *   the answer             The core sends a reply to the asker, where messages/asking.ts resolves the `ask`. In a
+ *                          durable group the reply first waits until every member has the message on disk. So do a
+ *                          receipt's `durable`, leased reads and `ctx.send`: see answering/output-commit.ts.
  *
  * Invariant: a member applies its items one at a time, in the order of its mailbox. If a function returns a promise, the
  * next item waits for it.
@@ -105,7 +105,10 @@ export function receive(member: LocalMember, items: readonly GroupItem[]): void 
   schedule(member);
 }
 
-/** Applies one item of the mailbox. Returns a promise if the next item has to wait, for a function or for the supervisor. */
+/**
+ * Applies one item of the mailbox. Returns a promise if the next item has to wait, for a function or for the
+ * supervisor.
+ */
 export function applyItem(member: LocalMember, item: Taken): Promise<void> | undefined {
   if (item.kind === 'delivery') return applyDelivery(member, item);
   if (item.kind === 'direct') return applyDirect(member, item);

@@ -29,7 +29,9 @@ function goesOn(member: LocalMember, { bytes, start, end }: Deliveries): boolean
   return start < end && bytes[start] !== Marker.internal && !isDiscarding(member);
 }
 
-/** Applies at most `most` multicasts of a run. Returns a promise if the member has to wait for it, as `applyItem` does. */
+/**
+ * Applies at most `most` multicasts of a run. Returns a promise if the member has to wait for it, as `applyItem` does.
+ */
 export function applyRun(member: LocalMember, among: Deliveries, most: number): Promise<void> | undefined {
   const { replica, mailbox } = member;
   const { f } = member.behavior;

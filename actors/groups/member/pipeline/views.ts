@@ -1,6 +1,6 @@
 /**
- * Gives a new view to a member: sends the state to joiners, runs the actor's `onView`, informs subscribers, and writes a
- * digest of the state to the trace.
+ * Gives a new view to a member: sends the state to joiners, runs the actor's `onView`, informs subscribers, and writes
+ * a digest of the state to the trace.
  */
 import type { GroupItem, ViewInfo } from '../../../../lib/events.js';
 import { hasState, isCurrent, isDiscarding } from '../../../../lib/member-phase.js';

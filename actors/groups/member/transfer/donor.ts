@@ -212,8 +212,8 @@ function start(member: LocalMember, token: TransferToken, encoder: SnapshotEncod
 }
 
 /**
- * Sends a joiner a log suffix or stored rows in place of a snapshot: see catching-up.ts and row-transfer.ts in
- * durable/.
+ * Sends a joiner a log suffix or stored rows in place of a snapshot: see durable/catching-up.ts and
+ * durable/row-transfer.ts.
  */
 export function startInstead(member: LocalMember, token: TransferToken, encoder: () => SnapshotEncoder): void {
   if (isWanted(member, token)) start(member, token, encoder());
