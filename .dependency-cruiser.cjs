@@ -32,8 +32,12 @@ const within = (folder, layer) => (layer === '.' ? `^${folder}/[^/]+$` : `^${fol
 /** Arithmetic and containers that know nothing of nodes. What is built on the public API alone may use them too. */
 const plainHelpers = '^lib/(backoff|heap|sorted-list)\\.ts$';
 
-/** The public API, and what the folders that are built on it may use of `groups` besides. None of that knows a node's state. */
+/** The door through which a folder that may not import the `Host` keeps state of its own in a node. */
+const nodeExtensions = '^actors/groups/api/extensions\\.ts$';
+
+/** The public API, and what the folders that are built on it may use of `groups` besides. None of that shows them the `Host`. */
 const aboveTheApi = [
+  nodeExtensions,
   '^actors/groups/(api/index|errors/|host/runtime/(async-context|sleep|unawaited))',
   '^actors/storage/(semaphore|codec/(packed|thrown))',
   '^lib/contents',
@@ -172,7 +176,8 @@ module.exports = {
           builtins: true,
         },
       ),
-      comment: "the toolkit uses the public API alone, as a user's program would",
+      comment:
+        "the toolkit uses the public API as a user's program would, and keeps its state in the node's extensions",
     },
     {
       ...only(
@@ -180,12 +185,14 @@ module.exports = {
         { path: '^actors/web/adapters/' },
         [
           '^actors/(web/adapters/|legacy/limiter-names|(toolkit|groups/api)/index)',
+          nodeExtensions,
           '^lib/contents',
           packages('nact', 'express-session', 'socket.io-adapter'),
         ],
         { builtins: true },
       ),
-      comment: "adapters use the public API, the marks of users' data, and the packages whose classes they extend",
+      comment:
+        "adapters use the public API, the node's extensions, the marks of users' data, and the packages whose classes they extend",
     },
     {
       ...only(

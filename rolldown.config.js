@@ -58,7 +58,12 @@ const measured = [
 /** Each chunk takes these modules, and all that they import and that no chunk above it has taken. */
 const chunks = {
   // with what only the toolkit and objects use, since neither may load the other
-  'actors/groups': ['actors/index', 'actors/groups/errors/', 'actors/storage/codec/packed'],
+  'actors/groups': [
+    'actors/index',
+    'actors/groups/api/extensions',
+    'actors/groups/errors/',
+    'actors/storage/codec/packed',
+  ],
   // this finds the pool's program beside itself
   'actors/toolkit/jobs/pool/starting': ['actors/toolkit/jobs/pool/options'],
   'actors/toolkit/toolkit': ['actors/toolkit/index'],

@@ -5,7 +5,7 @@
 import type { Rules } from '../../lib/legacy/rules.js';
 import type { View } from '../groups/types/views.js';
 
-/** Users see views, so the rules are no field of theirs. */
+/** A mark on views from a log. Users see views, so the rules are no field of theirs. */
 const olderRules = new WeakMap<View, Rules>();
 
 /** Notes the rules of a view from a log. */

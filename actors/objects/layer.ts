@@ -77,10 +77,10 @@ import { TransactionServer } from './transactions/server.js';
 export type Stored = Packed | undefined;
 
 /** What the objects of all types share in one system. */
-export interface Registry {
-  /** The running layers, by name. */
-  readonly layers: Map<string, ObjectLayer>;
-  readonly calls: CallCounter;
+export class Registry {
+  /** The running layers, by name. The option `reload` gives them new code. */
+  readonly layers = new Map<string, ObjectLayer>();
+  readonly calls: CallCounter = { last: 0 };
 }
 
 /** So many steps of one type's census are under way in a process. */

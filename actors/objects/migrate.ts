@@ -9,8 +9,8 @@ import type { Objects } from './model/types.js';
 /** A migration is asked for its progress after so many milliseconds. */
 const pollMillis = 250;
 
-/** By the results of `spawnObjects`. */
-export const censusClients = new WeakMap<object, CensusClient>();
+/** The key under which a result of `spawnObjects` has its {@link CensusClient}. */
+export const censusClient = Symbol('censusClient');
 
 /**
  * How far a migration has come.
@@ -49,7 +49,7 @@ export async function migrate(
   objects: Pick<Objects<unknown, object>, 'shardOf'>,
   options: { readonly onProgress?: ((progress: MigrationProgress) => void) | undefined } = {},
 ): Promise<MigrationProgress> {
-  const client = censusClients.get(objects);
+  const client = (objects as { readonly [censusClient]?: CensusClient } | undefined)?.[censusClient];
   if (!client) throw invalid('the first argument of migrate', 'a result of spawnObjects', objects);
   checkOptions('migrate', options, ['onProgress']);
   const { onProgress = () => undefined } = options;

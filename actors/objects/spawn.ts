@@ -2,6 +2,7 @@
 import type { Ref } from 'nact';
 import { map, Observable } from 'rxjs';
 import { type Environment, environment, type Previous } from '../groups/api/index.js';
+import { extensionsOf } from '../groups/api/extensions.js';
 import { tabletsOf } from '../groups/api/tablets.js';
 import { checkFunction, checkName, checkOptions, invalid } from '../groups/errors/checks.js';
 import { type CallTitle, titleOfCall } from './model/failing.js';
@@ -9,8 +10,8 @@ import { spawnLayered } from '../sharding/spawn.js';
 import { watchRowsAt } from './client/ranges.js';
 import type { ShardClient } from './client/shard-client.js';
 import { indexOf } from './indexes/handle.js';
-import { clientOf, ObjectLayer, type Registry, type Stored } from './layer.js';
-import { censusClients, offerCensus } from './migrate.js';
+import { clientOf, ObjectLayer, Registry, type Stored } from './layer.js';
+import { censusClient, offerCensus } from './migrate.js';
 import type { RowOf, RowRange } from './model/collection-types.js';
 import { type Code, limitsIn, ObjectType } from './model/definition.js';
 import { forUser, titleOfMethod } from './model/describing.js';
@@ -29,9 +30,6 @@ const shardProps =
   'shards replicas replica spreadBy durable snapshotEvery waitForHolders moves rebalanceAfter label switchWhen'.split(
     ' ',
   );
-
-/** The objects of each system. The option `reload` gives its layers new code. */
-const registries = new WeakMap<Environment, Registry>();
 
 /**
  * Spawns one object for each key. A few of the processes that make this call keep its state, and one of them runs its
@@ -60,9 +58,10 @@ export function spawnObjects<
   checkOptions('spawnObjects', props, [...shardProps, 'storedAs', ...Object.keys(limitsIn({}))]);
   const { storedAs = name } = props;
   if (storedAs !== name) checkName('storedAs', storedAs);
-  const registry: Registry = registries.get(env) ?? { layers: new Map(), calls: { last: 0 } };
-  if (!registries.has(env)) awaitTypesOfRefs(env);
-  registries.set(env, registry);
+  const registry = extensionsOf(env).get(Registry, () => {
+    awaitTypesOfRefs(env);
+    return new Registry();
+  });
   const known = registry.layers;
   const layer =
     (env.reload && known.get(storedAs)) ||
@@ -92,7 +91,7 @@ export function spawnObjects<
     Object.defineProperty(layer.actors, 'index', { value: (index: string) => indexOf(layer, index) });
     const title: CallTitle = (key, method = '', user) => titleOfMethod(layer.type, key, method) + forUser(user);
     Object.defineProperty(layer.actors, titleOfCall, { value: title });
-    censusClients.set(layer.actors, layer);
+    Object.defineProperty(layer.actors, censusClient, { value: layer });
     layer.port.whenEnded(offerImport(layer));
     layer.port.whenEnded(offerCensus(layer));
     layer.port.whenEnded(env.onLeave(() => layer.finished()));
@@ -188,7 +187,7 @@ export async function removeObject(ref: Omit<ObjectRef<unknown, object>, keyof R
 
 /** The objects that a system has spawned. */
 export function layersOf(system: Ref<never>): ObjectLayer[] {
-  return [...(registries.get(environment(system))?.layers.values() ?? [])];
+  return [...(extensionsOf(environment(system)).find(Registry)?.layers.values() ?? [])];
 }
 
 function checkListener(listener: unknown): void {

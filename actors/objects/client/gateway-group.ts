@@ -19,14 +19,12 @@ import {
   spawnReplicated,
   views,
 } from '../../groups/api/index.js';
+import { extensionsOf } from '../../groups/api/extensions.js';
 import { inEmptyContext } from '../../groups/host/runtime/async-context.js';
 import { lacksReplica } from '../../groups/errors/lacks-replica.js';
 
 const group = 'gateways+cursors';
 const secretBytes = 64;
-
-/** A node can have only one member of a group. */
-const bySystem = new WeakMap<object, GatewayGroup>();
 
 /** One node's part in it. */
 export class GatewayGroup {
@@ -38,14 +36,12 @@ export class GatewayGroup {
   /** A script's last look at the domain. It never rejects. */
   #looking: Promise<unknown> = Promise.resolve();
 
-  private constructor(private readonly env: FullEnvironment) {}
+  constructor(private readonly env: FullEnvironment) {}
 
-  /** Returns the same for all actors of a system. */
+  /** Returns the same for all actors of a system, since a node can have only one member of a group. */
   static of(ref: Ref<never>): GatewayGroup {
-    const { system } = environment(ref);
-    const own = bySystem.get(system) ?? new GatewayGroup(environment(system));
-    bySystem.set(system, own);
-    return own;
+    const env = environment(ref);
+    return extensionsOf(env).get(GatewayGroup, () => new GatewayGroup(environment(env.system)));
   }
 
   /** Makes this node a member, once, unless it is a script. {@link secret} logs a refusal. */

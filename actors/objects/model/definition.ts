@@ -122,6 +122,12 @@ export class ObjectType {
   onUnindexed: ((key: string, why: string) => void) | undefined;
   /** Is told once of each kind of stored value that this code takes, although it seems to have another shape. */
   onMisfit: ((topic: string, why: string) => void) | undefined;
+  /** The schemas for which this process has warned of a field that `upgrade` leaves. */
+  readonly schemasWithLeftovers = new Set<object>();
+  /** How many rows this process has read in search of stored collections that the code lacks. */
+  sampledRows = 0;
+  /** Tells whether the newest version has taken over from `previous`. Set when a type with `previous` is spawned. */
+  hasSwitched: (() => boolean) | undefined;
   limits = limitsIn({});
   shards = 1;
   lasting = lastingLimitsIn({});

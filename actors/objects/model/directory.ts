@@ -1,5 +1,6 @@
 /** What the methods of one system can name: types of objects by their definitions, and services. */
 import { type Environment, InvalidOption } from '../../groups/api/index.js';
+import { extensionsOf } from '../../groups/api/extensions.js';
 import { invalid } from '../../groups/errors/checks.js';
 import type { Code } from './definition.js';
 
@@ -60,10 +61,7 @@ function preferring<Item>(all: Item[], isBetter: (item: Item) => boolean): Item[
   return all.some(isBetter) ? all.filter(isBetter) : all;
 }
 
-const directories = new WeakMap<Environment, SystemDirectory>();
-
-/** The directory for the environment of a system itself. */
+/** The directory of an environment's system. */
 export function directoryOf(env: Environment): SystemDirectory {
-  const directory = directories.getOrInsertComputed(env, () => new SystemDirectory());
-  return directory;
+  return extensionsOf(env).get(SystemDirectory);
 }

@@ -22,7 +22,7 @@ const framingBytes = 10;
 /** A program may make classes without end. */
 const hintsMax = 100;
 
-/** The errors that have come from a call or a step. Their fields have been let out already. */
+/** A mark on errors that have come from a call or a step. Their fields have been let out already. */
 const copies = new WeakSet<Error>();
 
 /** Checks the option `errors` of a definition. */

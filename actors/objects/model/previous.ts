@@ -8,10 +8,10 @@ import { isPlain } from './fields.js';
 /** What `previous` may give one by one. `undefined` there says that the earlier version lacks it. */
 const byName = ['methods', 'collections', 'indexes', 'unique', 'errors', 'formerly'] as const;
 
-/** The results of `defineObject`. */
+/** A mark on the results of `defineObject`. */
 export const defined = new WeakSet<object>();
 
-/** For each `previous`: the indexes that it has from the present definition. Their functions know only the new shape. */
+/** A mark on each `previous`: the indexes that it has from the present definition. Their functions know only the new shape. */
 export const inheritedIndexes = new WeakMap<Code, ReadonlySet<string>>();
 
 /** The state of a definition whose schema fills all fields. */

@@ -9,6 +9,7 @@ import { textOfSchema } from './schema-text.js';
 /** By collection: the latest version that has had an `upgrade` for its rows. */
 export type Converting = Readonly<Record<string, number>>;
 
+/** Only a cache of {@link stampOf}. */
 const stamps = new WeakMap<Code, string>();
 
 function collectionsOf({ collections = {} }: Code): [string, CollectionDefinition][] {

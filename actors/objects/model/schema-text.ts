@@ -9,6 +9,7 @@ const most = { depth: 24, parts: 20_000 };
 /** Where JSON Schema, Valibot and Yup list the fields of an object. */
 const listsFields = ['properties', 'entries', 'fields'];
 
+/** Only a cache of {@link describe}. */
 const descriptions = new WeakMap<StandardSchemaV1, unknown>();
 
 /** Its JSON Schema, or else its own properties, as plain JSON. */

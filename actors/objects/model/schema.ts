@@ -60,12 +60,13 @@ export interface Replaced {
 
 type Issue = StandardSchemaV1.Issue & { readonly keys?: unknown };
 
-/** By schema: the names of the fields that it has filled alike at two times. A record's keys may be countless. */
+/** A mark on a user's schema: the names of the fields that it has filled alike at two times. */
 const constantFields = new WeakMap<StandardSchemaV1, Set<string>>();
+/** A schema gets about so many such names at most, since a record's keys may be countless. */
 const triedMax = 200;
 /** Defaults may lie so deep within each other. */
 const depthMax = 8;
-/** See {@link strippingFormOf}. */
+/** The results of {@link strippingFormOf}, as a cache and as a mark on the user's schema. */
 const strippingForms = new WeakMap<StandardSchemaV1, StandardSchemaV1>();
 
 /** Some fields, known by their names and values. So one may move with its object, as from one list to another, or be cleared. */

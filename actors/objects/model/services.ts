@@ -29,7 +29,7 @@ export function service<Value>(name: string): Service<Value> {
  * ```
  */
 export function provide<Value>(system: Ref<never>, named: Service<Value>, value: NoInfer<Value>): void {
-  const env = environment(environment(system).system);
+  const env = environment(system);
   const name = nameOf('the second argument of provide', named);
   const { services } = directoryOf(env);
   if (services.has(name) && !env.reload)

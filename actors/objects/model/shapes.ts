@@ -14,6 +14,7 @@ export interface Owner {
   readonly env: { readonly codec: Codec };
   readonly onUnreadable: ((key: string, why: string) => void) | undefined;
   readonly onMisfit: ((topic: string, why: string) => void) | undefined;
+  readonly schemasWithLeftovers: Set<object>;
   title(key: string): string;
   stored(code: { readonly version?: number | undefined }, value: unknown, what: string): Packed;
 }
@@ -33,9 +34,6 @@ export interface Shape {
   /** The value as errors show it. */
   readonly title: () => string;
 }
-
-/** The schemas for which a type has warned of a field that `upgrade` leaves. */
-const withLeftovers = new WeakMap<Owner, Set<StandardSchemaV1>>();
 
 const none: Conforming['unknown'] = [];
 
@@ -162,9 +160,8 @@ function knownAmong(
 /** An `upgrade` that forgets to move an optional field gives a valid value, in which nobody finds that field. So does a missing one. */
 function warnOfLeftover(owner: Owner, { what, title, schema, upgrade }: Shape, { unknown }: Conforming): void {
   const field = unknown.find(({ value }) => value !== undefined);
-  const schemas = field && schema && (withLeftovers.get(owner) ?? new Set());
-  if (!schemas || schemas.has(schema)) return;
-  withLeftovers.set(owner, schemas.add(schema));
+  if (!field || !schema || owner.schemasWithLeftovers.has(schema)) return;
+  owner.schemasWithLeftovers.add(schema);
   const who = upgrade ? `the upgrade of ${title()} leaves` : `${title()} is of an earlier version, and has`;
   const remedy = 'it stays stored, so move or drop it in upgrade';
   owner.onMisfit?.(`leftover ${what}`, `${who} ${what}${spell(field.path)}, which the schema does not know: ${remedy}`);

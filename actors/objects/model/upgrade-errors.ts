@@ -1,7 +1,7 @@
 /** Tells the errors that a mended `upgrade` would have prevented from those of methods (rule U7). */
 import type { Thrown } from '../../storage/codec/thrown.js';
 
-/** For each, whether a send or timer may wait for the mend. Their copies at callers are here too. */
+/** A mark on such errors, and on their copies at callers: whether a send or timer may wait for the mend. */
 export const upgradeErrors = new WeakMap<Error, boolean>();
 
 /** An encoded error, and all those inside it. */

@@ -5,7 +5,9 @@ import { unawaited } from '../../groups/host/runtime/unawaited.js';
 import { upgradeErrors } from './upgrade-errors.js';
 import { CallFailed, errorOf } from './errors.js';
 
+/** A mark on the errors that {@link unreadable} has made. */
 const failures = new WeakSet<CallFailed>();
+/** A mark on what a user's `upgrade` has thrown: the error that it stands for. */
 const failuresByCause = new WeakMap<Error, CallFailed>();
 
 /** True if this code cannot read a stored value. That stays as it is, so other code may. */

@@ -8,7 +8,6 @@ import type { Rows } from '../replica/rows/rows.js';
 
 /** A process samples so many rows of a type in all its terms, since each may cost a read from disk. */
 const samplesMax = 128;
-const samples = new WeakMap<ObjectType, number>();
 
 /** The message for a definition whose `upgrade` can never run. */
 export function idleUpgradeOf({ name, versions }: ObjectType): string | undefined {
@@ -25,10 +24,10 @@ export async function sampleCollections(coordinator: Coordinator): Promise<void>
   const reported = new Set<string>();
   let from = areas.item;
   const read = (): Sample | undefined => sampleFrom(rows, from);
-  while (!coordinator.isOver && (samples.get(type) ?? 0) < samplesMax) {
+  while (!coordinator.isOver && type.sampledRows < samplesMax) {
     const sample = await coordinator.load(read, read);
     if (!sample) return;
-    samples.set(type, (samples.get(type) ?? 0) + 1);
+    type.sampledRows += 1;
     const { name, isDead, next } = sample;
     from = next;
     if (isDead || reported.has(name) || Object.hasOwn(type.versions[0]?.collections ?? {}, name)) continue;

@@ -7,6 +7,7 @@
  */
 import { backoff } from '../../../lib/backoff.js';
 import { type Environment, versions } from '../../groups/api/index.js';
+import { extensionsOf } from '../../groups/api/extensions.js';
 import { sleep } from '../../groups/host/runtime/sleep.js';
 import { type CensusClient, censusOfShard } from '../client/census.js';
 import type { Code, ObjectType } from '../model/definition.js';
@@ -23,11 +24,10 @@ interface Pending {
   stored?: readonly string[];
 }
 
-/** By system, and by their names. */
-const witnessed = new WeakMap<Environment, Map<string, Pending>>();
-
-/** For each type with `previous`. */
-const hasSwitched = new WeakMap<ObjectType, () => boolean>();
+/** The switches that one node has found still to come. */
+class WitnessedSwitches {
+  readonly byName = new Map<string, Pending>();
+}
 
 function switchOf({ name, versions: [newest] }: ObjectType): string {
   return `version ${newest?.version ?? 0} of '${name}'`;
@@ -42,10 +42,10 @@ export async function witnessSwitch(
   const { env, type } = client;
   if (type.versions.length < 2) return;
   const isOver = (): boolean => !isRunning() || versions(objects).current === type.versions[0]?.version;
-  hasSwitched.set(type, isOver);
+  type.hasSwitched = isOver;
   while (isRunning() && versions(objects).current === null) await sleep(env, pauses[0]);
   if (isOver()) return;
-  const all = witnessed.getOrInsertComputed(env, () => new Map<string, Pending>());
+  const all = extensionsOf(env).get(WitnessedSwitches).byName;
   all.set(switchOf(type), { client, isRunning });
   await Promise.all(Array.from(all, ([name, pending]) => exchange(name, pending, [...all.keys()])));
 }
@@ -67,15 +67,15 @@ export function sideOf(env: Environment, type: ObjectType, code: Code): Side | u
   if (type.versions.length < 2) return undefined;
   const name = switchOf(type);
   if (code === type.versions[0]) return { name, isBefore: false };
-  const all = witnessed.get(env);
-  const stored = all?.get(name)?.stored;
-  return { name, isBefore: true, partners: stored && [name, ...stored, ...(all?.keys() ?? [])] };
+  const all = extensionsOf(env).get(WitnessedSwitches).byName;
+  const stored = all.get(name)?.stored;
+  return { name, isBefore: true, partners: stored && [name, ...stored, ...all.keys()] };
 }
 
 /** The side of a type whose switch is still to come, as this process sees it. A holder with only the old code tells none. */
 export function pendingSideOf(env: Environment, type: ObjectType): Side | undefined {
   const previous = type.versions[1];
-  return previous && hasSwitched.get(type)?.() === false ? sideOf(env, type, previous) : undefined;
+  return previous && type.hasSwitched?.() === false ? sideOf(env, type, previous) : undefined;
 }
 
 /** The switch that a transaction has to wait for, if it has run code on both sides. */

@@ -45,7 +45,7 @@ export function registerMetrics(
   return end;
 }
 
-/** The metrics that were added to each registry. */
+/** A note on a user's registry, which several nodes may share: the metrics that were added to it. */
 const byRegistry = new WeakMap<Registry, RegistryMetrics>();
 
 /** A reading with its Prometheus labels. */

@@ -5,6 +5,7 @@ import type { Codec } from './own-codec.js';
 import { codecName, decodePart, encodeValue } from './values.js';
 import type { RefCodec } from './wire-format.js';
 
+/** Only a cache of {@link defaultCodec}, whose results have no state. */
 const codecs = new WeakMap<RefCodec, Codec>();
 
 /** The library's codec, for values that may contain refs of a host. */

@@ -18,7 +18,7 @@ const sliceLength = 4096;
 const unitLength = 32;
 const depthMax = 32;
 
-/** Listing the keys of these takes too long for a fingerprint. */
+/** A mark on users' objects that have too many keys to list them for a fingerprint. */
 const wide = new WeakSet<object>();
 const keysMax = 4096;
 /** The work that is left for the present fingerprint, and whether it lists all keys nevertheless. */

@@ -120,7 +120,7 @@ export function messageOfThrown(error: unknown): string {
   return typeof thrown === 'string' ? asContents(thrown) : messageToLog(thrown);
 }
 
-/** The codecs of simulated nodes. */
+/** A mark on the codecs of simulated nodes. It never changes. */
 export const simulatedCodecs = new WeakSet<object>();
 
 /**
@@ -174,7 +174,7 @@ export function withoutFrames(text: string): string {
   return text.split(/\n(?: {4}at |Caused by: )/, 1)[0] ?? '';
 }
 
-/** What {@link revive} has made of `ErrorData.errors`. */
+/** A mark on errors: what {@link revive} has made of `ErrorData.errors`. */
 const innerErrors = new WeakMap<Error, unknown>();
 
 /** The keys of an error's enumerable fields. The inner errors of a copy are no field, as its cause is none. */

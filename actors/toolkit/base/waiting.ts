@@ -3,7 +3,6 @@ import type { Environment } from '../../groups/api/index.js';
 import { checkMillis, checkOptions, invalid } from '../../groups/errors/checks.js';
 import { WaitTimedOut } from './errors.js';
 import type { WaitOptions } from './types.js';
-import { onePer } from './one-per.js';
 
 /** The names in {@link WaitOptions}. */
 export const waitNames: readonly string[] = ['signal', 'timeout'];
@@ -30,12 +29,17 @@ export function checkWait(owner: string, options: WaitOptions, known = waitNames
   signal?.throwIfAborted();
 }
 
+/** A note on users' signals, each of which may serve several nodes: what ends the waits that it limits. */
+const waitsBySignal = new WeakMap<AbortSignal, Set<() => void>>();
+
 /** Many waits may share a signal. They share one listener, because Node.js warns of more than ten. */
-const waitsOf = onePer((signal: AbortSignal) => {
-  const waits = new Set<() => void>();
-  signal.addEventListener('abort', () => waits.forEach((end) => end()), { once: true });
-  return waits;
-});
+function waitsOf(signal: AbortSignal): Set<() => void> {
+  return waitsBySignal.getOrInsertComputed(signal, () => {
+    const waits = new Set<() => void>();
+    signal.addEventListener('abort', () => waits.forEach((end) => end()), { once: true });
+    return waits;
+  });
+}
 
 /**
  * Makes the signal and the timeout reject a promise. Settle the promise through the result. `giveUp` withdraws the call

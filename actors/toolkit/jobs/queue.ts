@@ -2,8 +2,9 @@
 import type { Ref } from 'nact';
 import type { Observable } from 'rxjs';
 import { domain, environment, NotAMember, type SendTarget, sendTo } from '../../groups/api/index.js';
+import { extensionsOf } from '../../groups/api/extensions.js';
 import { checkChoice, checkCount, checkName, checkOptions, invalid, onlyGiven } from '../../groups/errors/checks.js';
-import { nextNumber, onePer } from '../base/one-per.js';
+import { nextNumber } from '../base/numbers.js';
 import { pack, unpack } from '../../storage/codec/packed.js';
 import type { WaitOptions } from '../base/types.js';
 import { checkWait, ignore, limited, none, type Settler, waitNames } from '../base/waiting.js';
@@ -56,8 +57,12 @@ const addNames = [...waitNames, ...sendNames];
 const repeatNames = [...waitNames, ...termNames, 'every', 'cron', 'timeZone', 'skipStale'];
 /** The most jobs for which an object remembers that it has given up waiting. */
 const givenUpMax = 10_000;
-/** With the option `reload`: what ends the latest worker, by system and queue. */
-const workersOf = onePer(() => new Map<string, () => void>());
+
+/** With the option `reload`: the latest workers of one node. */
+class LatestWorkers {
+  /** What ends each, by the name of its queue. */
+  readonly ends = new Map<string, () => void>();
+}
 
 /**
  * Opens a queue of jobs, and does its share of them with `f`. The least busy process gets each job. If that process
@@ -334,7 +339,7 @@ class JobQueue extends Handle<JobState> implements Jobs<unknown, unknown> {
 
   /** The earlier object stays open, since modules that were not loaded again still use it. */
   #replaceEarlier(worker: Worker): void {
-    const ends = workersOf(this.env.system);
+    const { ends } = extensionsOf(this.env).get(LatestWorkers);
     ends.get(this.name)?.();
     ends.set(this.name, () => void worker.giveWay().then(() => this.#pool?.close()));
   }

@@ -6,7 +6,7 @@ import type { Settler } from '../base/waiting.js';
 import type { ToolLink, ToolListener } from '../link/link.js';
 import { ErrorClasses } from '../../groups/errors/classes.js';
 import { revive, stackOf, type Thrown } from '../../storage/codec/thrown.js';
-import { onePer } from '../base/one-per.js';
+import { onePerLink } from '../link/one-per-link.js';
 import type { Codec } from '../../groups/api/index.js';
 import { cancelled, type Described, type Event, type JobNotice } from './records.js';
 import type { JobState } from './state.js';
@@ -115,7 +115,7 @@ export class Results implements ToolListener {
  * Returns the function that adds a subscriber to the events. Call its result when that has unsubscribed: the group
  * sends events only to processes that have subscribers.
  */
-export const eventsOf = onePer((link: ToolLink<JobState>) => {
+export const eventsOf = onePerLink((link: ToolLink<JobState>) => {
   const events = new Subject<Event>();
   link.listeners.add({
     opened: () => events.observed && link.tell(['listen', true]),

@@ -4,7 +4,7 @@ import { Cron } from 'croner';
 import { InvalidOption } from '../../groups/api/index.js';
 import { checkChoice, invalid } from '../../groups/errors/checks.js';
 import type { ToolLink } from '../link/link.js';
-import { onePer } from '../base/one-per.js';
+import { onePerLink } from '../link/one-per-link.js';
 import type { JobNotice, Timing } from './records.js';
 import { idOfTick } from './schedules.js';
 import type { JobState } from './state.js';
@@ -53,7 +53,7 @@ export function skipsStale({ every, cron }: Timing): boolean {
 }
 
 /** Lets this process answer the group's questions for ticks. With `skipStale` it answers when the last job has ended. */
-export const planFor = onePer((link: ToolLink<JobState>) => {
+export const planFor = onePerLink((link: ToolLink<JobState>) => {
   /** The questions that wait, by the id of that job. */
   const held = new Map<string, JobNotice & { 0: 'plan' }>();
   const notice = (told: JobNotice): void => {

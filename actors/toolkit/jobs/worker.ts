@@ -1,7 +1,8 @@
 /** Runs a user's function for the jobs that the group gives to this process, and follows them through an exclusion. */
 import { type Environment, NotAMember } from '../../groups/api/index.js';
+import { extensionsOf } from '../../groups/api/extensions.js';
 import { summaryOf } from '../../storage/codec/thrown.js';
-import { nextNumber } from '../base/one-per.js';
+import { nextNumber } from '../base/numbers.js';
 import type { ToolLink, ToolListener } from '../link/link.js';
 import { Attempt, type AttemptOutcome, interrupted, type JobWork } from './attempt.js';
 import { isJob } from './pool/options.js';
@@ -260,22 +261,29 @@ export class Worker implements ToolListener {
   }
 }
 
-/** The waiting starts of each system. A system has an entry from a start until the event loop has turned. */
-const bySystem = new WeakMap<object, Set<() => void>>();
+/** The starts of jobs that wait for their turn in one node. */
+class StartQueue {
+  /** Set from a start until the event loop has turned. */
+  waiting: Set<() => void> | undefined;
+}
 
 /**
  * Starts at most one job of a system per turn of the event loop, so that the node keeps sending heartbeats.
  * Calls `start` in the next free turn, which may be this one unless `isLater`. A function that already waits is not
  * queued twice.
  */
-function inOwnTurn({ system, soon }: Environment, start: () => void, isLater: boolean): void {
-  const known = bySystem.get(system);
-  if (known) return void known.add(start);
+function inOwnTurn(env: Environment, start: () => void, isLater: boolean): void {
+  const { soon } = env;
+  const queue = extensionsOf(env).get(StartQueue);
+  if (queue.waiting) return void queue.waiting.add(start);
   const waiting = new Set<() => void>();
-  bySystem.set(system, waiting);
+  queue.waiting = waiting;
   const turn = () => {
     const [first] = waiting;
-    if (!first) return void bySystem.delete(system);
+    if (!first) {
+      queue.waiting = undefined;
+      return;
+    }
     waiting.delete(first);
     first();
     soon(turn);

@@ -8,7 +8,7 @@ import { type Full, skewMillisMax, timeOf } from '../link/machine.js';
 import { domain } from '../../groups/api/index.js';
 import type { ToolLink } from '../link/link.js';
 import { linksOf } from '../link/registry.js';
-import { onePer } from '../base/one-per.js';
+import { onePerLink } from '../link/one-per-link.js';
 import { type WindowCount, type LimitOp, LimitState, type Take } from './state.js';
 
 /**
@@ -238,8 +238,8 @@ function costOf(owner: string, key: string, options: TakeOptions): number {
 const namesMax = 100;
 
 /** The last change under way, by name and key; for `clear`, by name. */
-const changesOf = onePer((_: ToolLink<LimitState>) => new Map<string, LimitOp>());
-const checkedAt = onePer((_: ToolLink<LimitState>) => new Set<string>());
+const changesOf = onePerLink((_: ToolLink<LimitState>) => new Map<string, LimitOp>());
+const checkedAt = onePerLink((_: ToolLink<LimitState>) => new Set<string>());
 
 /**
  * Limits with and without `durable` are in two groups. So a deploy that changes the option begins the counts anew.
@@ -251,7 +251,7 @@ function noteSwitch({ env, link, name, title }: Handle<LimitState>, otherGroup: 
   checked.add(name);
   const { groups, self } = domain(env.system);
   const others = groups.find((group) => group.name === otherGroup)?.members.filter((id) => id !== self) ?? [];
-  const replica = linksOf(env.system).get(otherGroup)?.link.machine as LimitState | undefined;
+  const replica = linksOf(env).get(otherGroup)?.link.machine as LimitState | undefined;
   if (others.length === 0 || replica?.limits.has(name) === false) return;
   env.warn(
     `durable ${name}`,
@@ -330,4 +330,4 @@ function idOf(name: string, key: string): string {
 }
 
 /** The estimates of a process. */
-const estimatesOf = onePer((link: ToolLink<LimitState>) => new Estimates(link));
+const estimatesOf = onePerLink((link: ToolLink<LimitState>) => new Estimates(link));

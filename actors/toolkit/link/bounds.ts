@@ -7,7 +7,7 @@
  *
  * Claims are stored as extra keys of the bounds.
  */
-import { onePer } from '../base/one-per.js';
+import { onePerLink } from './one-per-link.js';
 import type { ToolLink } from './link.js';
 import { nextStamp, timeOf } from './machine.js';
 
@@ -22,7 +22,7 @@ interface BoundsClaim {
 const prefix = 'claim of ';
 
 /** Its result claims limits in each session of this process. Every map object calls that, even without limits. */
-export const claimantOf = onePer((link: ToolLink) => {
+export const claimantOf = onePerLink((link: ToolLink) => {
   let given: Readonly<Record<string, unknown>> | undefined;
   let since: number | undefined;
   const opened = () => {

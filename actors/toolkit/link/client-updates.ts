@@ -9,19 +9,22 @@ import { type ToolClient, type ClientUpdate, weightOf } from './sessions.js';
 /** The most bytes, by `weightOf`, that a client may leave unacknowledged. */
 const windowWeight = 4 * 1024 * 1024;
 
-/** How many results this replica has sent to each client, and their weight. */
-const written = new WeakMap<ToolClient, readonly [count: number, weight: number]>();
+/** What one replica has sent to the clients. It differs between replicas, so it is no part of the replicated state. */
+export class ClientWindows {
+  /** How many results each client was sent, and their weight. */
+  readonly #written = new WeakMap<ToolClient, readonly [count: number, weight: number]>();
 
-/** The results that a client gets next. From then on they count as sent. */
-export function updateFor(session: string, client: ToolClient | undefined): ClientUpdate {
-  if (!client) return [session, 0, null];
-  const { confirmed, confirmedWeight, notes: results } = client;
-  const [count = 0, before = 0] = written.get(client) ?? [];
-  const from = Math.max(0, count - confirmed);
-  let [to, weight] = [from, Math.max(before, confirmedWeight)];
-  while (to < results.length && weight - confirmedWeight < windowWeight) weight += weightOf(results[to++]);
-  written.set(client, [confirmed + to, weight]);
-  return [session, confirmed + from, results.slice(from, to)];
+  /** The results that a client gets next. From then on they count as sent. */
+  updateFor(session: string, client: ToolClient | undefined): ClientUpdate {
+    if (!client) return [session, 0, null];
+    const { confirmed, confirmedWeight, notes: results } = client;
+    const [count = 0, before = 0] = this.#written.get(client) ?? [];
+    const from = Math.max(0, count - confirmed);
+    let [to, weight] = [from, Math.max(before, confirmedWeight)];
+    while (to < results.length && weight - confirmedWeight < windowWeight) weight += weightOf(results[to++]);
+    this.#written.set(client, [confirmed + to, weight]);
+    return [session, confirmed + from, results.slice(from, to)];
+  }
 }
 
 /** Sends an update, in parts if it is large. A result that no message can hold ends the client's session. */

@@ -15,7 +15,7 @@ import {
   spawnMember,
   type View,
 } from '../../groups/api/index.js';
-import { nextNumber } from '../base/one-per.js';
+import { nextNumber } from '../base/numbers.js';
 import { ignore } from '../base/waiting.js';
 import { BatchLink } from './batches.js';
 import { type Machine, skewMillisMax } from './machine.js';

@@ -71,6 +71,8 @@ export interface ToolListener {
 /** The client side of a replicated state machine: one session at a time, and its calls. */
 export abstract class ToolLink<M extends Machine = Machine> {
   readonly listeners = new Set<ToolListener>();
+  /** What a tool keeps once for this link, by the function that has made it. See one-per-link.ts. */
+  readonly companions = new Map<object, unknown>();
   session: string | undefined;
   /** The state at this process. After an exclusion it is the old one until the new one is whole. */
   machine: M | undefined;

@@ -1,7 +1,7 @@
 /** The links of each system. A link is made when a tool first needs it, and all users of its group share it. */
 import { digestOf, environment, type Environment, InvalidOption } from '../../groups/api/index.js';
+import { extensionsOf } from '../../groups/api/extensions.js';
 import { invalid } from '../../groups/errors/checks.js';
-import { onePer } from '../base/one-per.js';
 import { ClientLink } from './client.js';
 import type { ToolLink } from './link.js';
 import type { Machine } from './machine.js';
@@ -32,8 +32,15 @@ export interface ToolKind<M extends Machine> {
   readonly serve?: (link: ToolLink<M>) => void;
 }
 
+/** The open links of one node. */
+class OpenedLinks {
+  readonly byGroup = new Map<string, OpenedLink<Machine>>();
+}
+
 /** The links of a system, by group. That of a client has another key. */
-export const linksOf = onePer(() => new Map<string, OpenedLink<Machine>>());
+export function linksOf(env: Environment): Map<string, OpenedLink<Machine>> {
+  return extensionsOf(env).get(OpenedLinks).byGroup;
+}
 
 /** Returns the system's link to a group. Without `create`, the process holds no state. */
 export function openLink<M extends Machine>(
@@ -42,11 +49,11 @@ export function openLink<M extends Machine>(
   { create, own, rule = "whenCut: 'majority' and no shards" }: Omit<ToolKind<M>, 'noun'>,
   durable: boolean,
 ): OpenedLink<M> {
-  const links = linksOf(system);
+  const env = environment(system);
+  const links = linksOf(env);
   const key = create || own ? group : `${group}+clients`;
   let opened = links.get(key);
   if (!opened || opened.link.over) {
-    const env = environment(system);
     const link =
       own?.(env, group, durable) ??
       (create ? new ReplicaLink(env, group, create, durable) : new ClientLink<M>(env, group, durable));
@@ -69,7 +76,7 @@ export function openLink<M extends Machine>(
 /** The result tells whether a call that this process has made so far to another group of a tool is still open. */
 export function watchOtherCalls(own: ToolLink): () => boolean {
   const watches: (() => boolean)[] = [];
-  for (const { link } of linksOf(own.env.system).values()) {
+  for (const { link } of linksOf(own.env).values()) {
     if (link.group !== own.group && !link.calls.isEmpty) watches.push(link.calls.watch());
   }
   return () => watches.some((isOpen) => isOpen());

@@ -23,7 +23,7 @@ import {
   type View,
 } from '../../groups/api/index.js';
 import { BatchLink } from './batches.js';
-import { post, updateFor } from './client-updates.js';
+import { ClientWindows, post } from './client-updates.js';
 import { type Machine, nodeOf, skewMillisMax, timeOf } from './machine.js';
 import type { EncodedOperations } from './operations.js';
 import { SendGate } from './send-gate.js';
@@ -68,6 +68,7 @@ export class ReplicaLink<M extends Machine> extends BatchLink<M> implements Effe
   /** Results that wait for the disks, oldest first, and the functions that release them. */
   readonly #unsynced = new Map<SessionResult[], () => void>();
   readonly #addressees = new Map<string, Ref<ClientUpdate>>();
+  readonly #windows = new ClientWindows();
   #isReleasing = false;
   /** The number of steps so far, and of those that are known to be on all disks. */
   #steps = 0;
@@ -226,7 +227,7 @@ export class ReplicaLink<M extends Machine> extends BatchLink<M> implements Effe
     this.#results = [];
     if (this.#addressees.size === 0 && !this.durable) return this.receive(session, results);
     const updates = [...this.#addressees].map(
-      ([client, ref]) => [ref, updateFor(client, this.#shared?.clients.get(client))] as const,
+      ([client, ref]) => [ref, this.#windows.updateFor(client, this.#shared?.clients.get(client))] as const,
     );
     this.#addressees.clear();
     const letOut = () => {

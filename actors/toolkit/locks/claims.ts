@@ -7,7 +7,7 @@ import type { Handle } from '../link/handle.js';
 import type { ToolLink, ToolListener } from '../link/link.js';
 import { nodeOf } from '../link/machine.js';
 import { serveLocks } from '../operating/locks.js';
-import { onePer } from '../base/one-per.js';
+import { onePerLink } from '../link/one-per-link.js';
 import type { ToolKind } from '../link/registry.js';
 import { type Grant, Use } from './grant.js';
 import { KeptLocks } from './kept.js';
@@ -242,4 +242,4 @@ class LockClaims implements ToolListener {
 }
 
 /** The claims of a process. */
-export const claimsOf = onePer((link: ToolLink<LockState>) => new LockClaims(link));
+export const claimsOf = onePerLink((link: ToolLink<LockState>) => new LockClaims(link));

@@ -7,7 +7,7 @@ import { summaryOf } from '../../storage/codec/thrown.js';
 import { Handle } from '../link/handle.js';
 import type { ToolLink } from '../link/link.js';
 import { nameOf, nodeOf } from '../link/machine.js';
-import { onePer } from '../base/one-per.js';
+import { onePerLink } from '../link/one-per-link.js';
 import type { Tool, ToolOptions } from '../base/types.js';
 import { ignore, none } from '../base/waiting.js';
 import type { LockState, LockNotice } from './state.js';
@@ -172,7 +172,7 @@ export function leader(parent: Ref<never>, name: string, options: LeaderOptions 
 }
 
 /** Returns the function that adds a subscriber of this process. Its result removes the subscriber. */
-const watchersOf = onePer((link: ToolLink<LockState>) => {
+const watchersOf = onePerLink((link: ToolLink<LockState>) => {
   const byName = new Map<string, Set<Subscriber<Leader | null>>>();
   const emit = (name: string, who: Leader | null) => [...(byName.get(name) ?? [])].forEach((each) => each.next(who));
   const watchAll = () => byName.forEach((_, name) => link.tell(['watch', name]));

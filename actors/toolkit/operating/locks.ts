@@ -4,10 +4,10 @@ import { checkKey } from '../../groups/errors/checks.js';
 import type { ToolLink } from '../link/link.js';
 import { nameOf } from '../link/machine.js';
 import { type LockState, seemsKept } from '../locks/state.js';
-import { onePer } from '../base/one-per.js';
+import { onePerLink } from '../link/one-per-link.js';
 
 /** Answers operators for as long as the link lasts. */
-export const serveLocks = onePer((link: ToolLink<LockState>): void => {
+export const serveLocks = onePerLink((link: ToolLink<LockState>): void => {
   const end = serveOperators(link.env.system, link.group, {
     'locks.list': { run: () => list(link) },
     'locks.release': {

@@ -3,7 +3,7 @@ import { domain, NotAMember, type OperatorAction, serveOperators } from '../../g
 import { checkCount, checkKey, checkMillis } from '../../groups/errors/checks.js';
 import { asContents } from '../../../lib/contents.js';
 import { nextTurn } from '../../groups/host/runtime/sleep.js';
-import { nextNumber } from '../base/one-per.js';
+import { nextNumber } from '../base/numbers.js';
 import { pack, type Packed, sizeOf, unpack } from '../../storage/codec/packed.js';
 import { type Full, timeOf } from '../link/machine.js';
 import type { EntryMessage } from '../map/entry.js';

@@ -10,7 +10,7 @@ import { checkWait, none } from '../base/waiting.js';
 import { Handle, toolNames } from '../link/handle.js';
 import { nextStamp } from '../link/machine.js';
 import type { ToolLink, ToolListener } from '../link/link.js';
-import { onePer } from '../base/one-per.js';
+import { onePerLink } from '../link/one-per-link.js';
 import { isPattern, Patterns } from './patterns.js';
 import { type Post, type SentPost, sentPost, type TopicBacklog, TopicState } from './state.js';
 
@@ -235,4 +235,4 @@ class Subscriptions implements ToolListener {
 }
 
 /** The subscriptions of a process. */
-const subscriptionsOf = onePer((link: ToolLink<TopicState>) => new Subscriptions(link));
+const subscriptionsOf = onePerLink((link: ToolLink<TopicState>) => new Subscriptions(link));

@@ -6,6 +6,7 @@
 import type { Ref } from 'nact';
 import { withoutContents } from '../../../lib/contents.js';
 import { environment, type GroupsOptions } from '../../groups/api/index.js';
+import { extensionsOf } from '../../groups/api/extensions.js';
 import { formerCounts } from '../../legacy/limiter-names.js';
 import {
   type Allowance,
@@ -42,10 +43,20 @@ type Counts = { readonly own: RateLimit; readonly former: ReturnType<typeof form
 const skewMillis = 1000;
 
 const remedy = "give each store a name, as in { name: 'logins' }";
-/** How many stores each system has had, and those without a name. */
-const bySystem = new WeakMap<object, { count: number; readonly unnamed: Unnamed }>();
 /** How many stores without a name the process has had. */
 let storeCount = 0;
+
+/** The stores that one node has had. */
+class NodeStores {
+  count = 0;
+
+  /** `unnamed` has those without a name. */
+  constructor(readonly unnamed: Unnamed) {}
+}
+
+function storesOf(system: Ref<never>): NodeStores {
+  return extensionsOf(environment(system)).get(NodeStores, () => new NodeStores(new Unnamed(system, remedy)));
+}
 
 /**
  * Counts the requests of all processes together. Each limiter needs a store of its own.
@@ -77,12 +88,11 @@ export class RateLimitStore {
     const label = name === undefined ? `express-rate-limit #${++storeCount}` : name;
     // opened before `init`, because the middleware only logs what that throws
     this.#onNode = openOn(where, (system) => rateLimit(system, label, this.#options));
-    const { system } = this.#onNode;
-    const { count = 0, unnamed = new Unnamed(system, remedy) } = bySystem.get(system) ?? {};
-    bySystem.set(system, { count: count + 1, unnamed });
+    const stores = storesOf(this.#onNode.system);
+    stores.count += 1;
     this.prefix = `${label}:`;
     if (name !== undefined) this.#name = () => name;
-    else this.#unnamed = { all: unnamed, origin: originOf(new.target as never) };
+    else this.#unnamed = { all: stores.unnamed, origin: originOf(new.target as never) };
   }
 
   /** Takes the window's length from the middleware. A store without a name is named after the middleware's terms. */
@@ -139,7 +149,7 @@ export class RateLimitStore {
     const { system } = this.#onNode;
     const own = rateLimit(system, (this.#name as () => string)(), this.#options);
     const hasReplica = this.#options.replica !== false && !environment(system).isScript;
-    const isSole = this.#unnamed && bySystem.get(system)?.count === 1 && hasReplica;
+    const isSole = this.#unnamed && storesOf(system).count === 1 && hasReplica;
     return (this.#opened = { own, former: isSole ? formerCounts(system, this.#options) : undefined });
   }
 

@@ -6,6 +6,7 @@
 import { inspect } from 'node:util';
 import type { Ref } from 'nact';
 import { environment, type GroupsOptions } from '../../groups/api/index.js';
+import { extensionsOf } from '../../groups/api/extensions.js';
 import {
   type Allowance,
   rateLimit,
@@ -83,7 +84,8 @@ export interface FastifyRateLimitStore {
 
 const remedy = "give each registration a store with a name of its own, as in { name: 'admin' }";
 
-const unnamed = new WeakMap<object, Unnamed>();
+/** The registrations of all stores without a name in one node. */
+class UnnamedRegistrations extends Unnamed {}
 
 /**
  * Returns a store that counts the requests of all processes together. `where` is an actor system, or the options of
@@ -113,8 +115,10 @@ export function rateLimitStore(
     open: (full, window) => (opener.status.state === 'left' ? opener : rateLimit(system, full, { ...ofLimit, window })),
   };
   // the plugin makes one object for each time that an application registers it
-  const registered = (options.name === undefined && unnamed.get(system)) || new Unnamed(system, remedy);
-  if (options.name === undefined) unnamed.set(system, registered);
+  const registered =
+    options.name === undefined
+      ? extensionsOf(environment(system)).get(UnnamedRegistrations, () => new UnnamedRegistrations(system, remedy))
+      : new Unnamed(system, remedy);
   const origin = originOf(rateLimitStore);
   const prefix = `fastify-rate-limit ${shortened(name)}`;
   return class extends Limiter {

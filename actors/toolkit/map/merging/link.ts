@@ -10,7 +10,7 @@ import { inspect } from 'node:util';
 import { type Environment, type FullEnvironment, InvalidOption, type View } from '../../../groups/api/index.js';
 import { asContents } from '../../../../lib/contents.js';
 import { nextTurn } from '../../../groups/host/runtime/sleep.js';
-import { nextNumber } from '../../base/one-per.js';
+import { nextNumber } from '../../base/numbers.js';
 import type { ToolStatus } from '../../base/types.js';
 import { ReplicaLink } from '../../link/replica.js';
 import type { ToolReducer, ToolState } from '../../link/sessions.js';

@@ -16,9 +16,10 @@ import {
   type Replies,
   type View,
 } from '../../../groups/api/index.js';
+import { extensionsOf } from '../../../groups/api/extensions.js';
 import type { Placement, SpawnedSharded, ShardedProps } from '../../../sharding/index.js';
 import { invalidData } from '../../../groups/errors/checks.js';
-import { nextNumber, onePer } from '../../base/one-per.js';
+import { nextNumber } from '../../base/numbers.js';
 import { ignore } from '../../base/waiting.js';
 import type { ToolCall } from '../../link/calls.js';
 import { ToolLink } from '../../link/link.js';
@@ -44,8 +45,10 @@ const requestBytes = 4096;
 const patienceMillis = 30_000;
 const forEver = 2 ** 31 - 1;
 
-/** The links of each system that hand their shards over, by group. Only then can the process open that map again. */
-const leavingOf = onePer(() => new Map<string, Promise<unknown>>());
+/** The hand-overs of shards by the links that one node has closed. Only after its hand-over can it open a map again. */
+class HandOvers {
+  readonly byGroup = new Map<string, Promise<unknown>>();
+}
 
 /** A link that reaches the keyed actors of a map. */
 export class ShardedLink extends ToolLink<MapState> {
@@ -103,7 +106,7 @@ export class ShardedLink extends ToolLink<MapState> {
 
   override leave(): Promise<void> {
     const { member, env, group } = this;
-    const all = leavingOf(env.system);
+    const all = extensionsOf(env).get(HandOvers).byGroup;
     if (member) {
       const gone = new Promise<void>((complete) => member.placement.subscribe({ complete }));
       all.set(group, gone);
@@ -174,7 +177,7 @@ export class ShardedLink extends ToolLink<MapState> {
   async #spawn(): Promise<void> {
     const { env, group, props } = this;
     const { spawnSharded, watch } = await env.inRealTime(import('../../../sharding/index.js'));
-    await leavingOf(env.system).get(group);
+    await extensionsOf(env).get(HandOvers).byGroup.get(group);
     if (this.over) return;
     const packed = { packed: true, compare: false };
     this.member = spawnSharded(env.system, applyToEntry, group, { ...props, ...packed });

@@ -23,6 +23,7 @@ import {
   type View,
   views,
 } from '../../../groups/api/index.js';
+import { extensionsOf } from '../../../groups/api/extensions.js';
 import { attempt, nothing, owned, type PackedCommand, type PackedResult } from './format.js';
 
 /** The name of a command, equal at all servers. The commands of one origin arrive with rising numbers. */
@@ -71,8 +72,10 @@ const unheard: Answering<ServerAnswer> = { give: () => undefined, count: () => u
 /** A program need not answer. If a server closes, the askers of older questions than these get their timeout. */
 const unansweredMax = 256;
 
-/** The members that adapters have spawned, by system and name. */
-const members = new WeakMap<object, Map<string, Servers>>();
+/** The members that the adapters of one node have spawned. */
+class AdapterMembers {
+  readonly byName = new Map<string, Servers>();
+}
 
 /** A node's link to all servers. */
 export class Servers {
@@ -90,11 +93,10 @@ export class Servers {
 
   /** Joins the group `name`, unless the node has. Each call needs its `close`. */
   static open(parent: Ref<never>, name: string): Servers {
-    const { system } = environment(parent);
-    const byName = members.get(system) ?? new Map<string, Servers>();
+    const { byName } = extensionsOf(environment(parent)).get(AdapterMembers);
     const forget = (): void => void (byName.get(name) === servers && byName.delete(name));
     const servers: Servers = byName.get(name) ?? new Servers(parent, name, forget);
-    members.set(system, byName.set(name, servers));
+    byName.set(name, servers);
     servers.#users += 1;
     return servers;
   }

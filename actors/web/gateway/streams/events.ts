@@ -14,7 +14,7 @@ import { isOfClosedShard } from '../../../groups/errors/closed-shards.js';
 /** While so many bytes wait for a client, its events wait at their shard. */
 const backlogBytes = 1024 * 1024;
 
-/** The frame that was last made of an event. Mostly the next subscription needs the same. */
+/** Only a cache: the frame that was last made of an event. Mostly the next subscription needs the same. */
 const lastFrames = new WeakMap<object, { path: string; json: string; bytes: Uint8Array }>();
 
 /** One path of one stream. */
