@@ -3,7 +3,7 @@ import { firstValueFrom, map, Observable, shareReplay } from 'rxjs';
 import { domain, type FullEnvironment } from '../groups/api/index.js';
 import { checkpointPausesOf } from '../groups/api/tablets.js';
 import { invalid } from '../groups/errors/checks.js';
-import { errorClassesOf, listedErrorsOf } from '../groups/errors/classes.js';
+import { errorClassesOf, listedErrorsOf } from './model/errors.js';
 import { namesOf } from './model/method-names.js';
 import type { Packed } from '../storage/codec/packed.js';
 import { Semaphore } from '../storage/semaphore.js';

@@ -44,12 +44,6 @@ export type ErrorClass = { readonly prototype: Error; readonly name: string };
 /** Classes by their names. */
 export type ErrorList = Readonly<Record<string, ErrorClass>>;
 
-/** The method by which an object's ref gives the classes of its type. */
-export const errorClassesOf = Symbol('errorClassesOf');
-
-/** The method by which an object's ref gives only the classes that its definitions list. */
-export const listedErrorsOf = Symbol('listedErrorsOf');
-
 const builtIn = { AggregateError, EvalError, RangeError, ReferenceError, SyntaxError, TypeError, URIError };
 
 const ofLibrary = {

@@ -55,6 +55,12 @@ export const ownErrors = { CallFailed, NotUnique };
 /** The classes that no definition has to list. */
 export const ownClasses = new ErrorClasses(ownErrors);
 
+/** The method by which an object's ref gives the error classes of its type. */
+export const errorClassesOf = Symbol('errorClassesOf');
+
+/** The method by which it gives only those that its definitions list. */
+export const listedErrorsOf = Symbol('listedErrorsOf');
+
 /** The error for a caller. */
 export function errorOf(thrown: Thrown, reviver: Reviver = ownClasses): Error {
   const error = typeof thrown === 'string' ? errorOfText(thrown) : (revive(thrown, reviver) as Error);

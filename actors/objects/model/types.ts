@@ -339,7 +339,6 @@ export interface ObjectProps extends Omit<
   | 'version'
   | 'previous'
   | 'compare'
-  | 'layer'
 > {
   /** The first name of a renamed type. Its data, refs and metrics keep that, and so does the command line. */
   readonly storedAs?: string | undefined;

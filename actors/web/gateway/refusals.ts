@@ -1,7 +1,8 @@
 /** The rule `errors` of a method: a name releases an error's message, and a class also its fields. */
 import { InvalidOption } from '../../groups/api/index.js';
 import { invalid } from '../../groups/errors/checks.js';
-import { type ErrorClass, type ErrorClasses, errorClassesOf, listedErrorsOf } from '../../groups/errors/classes.js';
+import type { ErrorClass, ErrorClasses } from '../../groups/errors/classes.js';
+import { errorClassesOf, listedErrorsOf } from '../../objects/model/errors.js';
 import { fieldKeysOf, textMax } from '../../storage/codec/thrown.js';
 import { jsonOf } from './json.js';
 import { Problem } from './problem.js';
