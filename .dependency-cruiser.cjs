@@ -29,6 +29,8 @@ const upwards = (folder, layers) =>
 
 const within = (folder, layer) => (layer === '.' ? `^${folder}/[^/]+$` : `^${folder}/${layer}/`);
 
+const actorsLayers = ['storage', 'groups', 'sharding', 'toolkit', 'objects', 'web', 'operations', 'testkit', '.'];
+
 /** Arithmetic and containers that know nothing of nodes. What is built on the public API alone may use them too. */
 const plainHelpers = '^lib/(backoff|heap|sorted-list)\\.ts$';
 
@@ -60,9 +62,13 @@ const legacyDoors = {
   'lib/legacy/votes': '(actors/operations/cli/disk-survey|lib/node/node)',
 };
 
+/** The layers of actors above the lowest one among these importers. */
+const layersAbove = (importers) =>
+  actorsLayers.slice(actorsLayers.findIndex((layer) => importers.includes(`${layer}/`)) + 1);
+
 module.exports = {
   forbidden: [
-    ...upwards('actors', ['storage', 'groups', 'sharding', 'toolkit', 'objects', 'web', 'operations', 'testkit', '.']),
+    ...upwards('actors', actorsLayers),
     ...upwards('actors/storage', ['.', 'disk', 'codec', 'store']),
     ...upwards('actors/groups', ['types', 'errors', 'queues', 'host', 'messages', 'member', 'admin', 'node', 'api']),
     ...upwards('actors/operations', ['.', 'checker', 'backup', 'telemetry', 'inspector', 'cli']),
@@ -90,6 +96,15 @@ module.exports = {
       from: { path: '^(lib|transport|actors)/', pathNot: ['^(lib|actors)/legacy/', `^${importers}\\.ts$`] },
       to: { path: `^${file}\\.ts$` },
     })),
+    ...Object.entries(legacyDoors)
+      .filter(([file]) => file.startsWith('actors/'))
+      .map(([file, importers]) => ({
+        name: 'legacy-one-way',
+        comment: 'a reader of an old format stands beside the layer that calls it, and reaches none above that',
+        severity: 'error',
+        from: { path: `^${file}\\.ts$` },
+        to: { path: layersAbove(importers).map((above) => within('actors', above)), reachable: true },
+      })),
     {
       name: 'legacy-has-listed-doors',
       comment: 'a further reader of an old format goes into the list `legacyDoors`',
