@@ -1,13 +1,12 @@
 /** An error has the same class and fields wherever its method has run, and however it has come. */
 import test from 'ava';
 import { defaultCodec } from '../../../../actors/storage/codec/codec.js';
-import { errorClassesOf } from '../../../../actors/groups/errors/classes.js';
 import { thrownOf } from '../../../../actors/storage/codec/thrown.js';
 import { refusalOf } from '../../../../actors/web/gateway/refusals.js';
 import * as core from '../../../../actors/index.js';
 import { anyRefs } from '../../../../actors/groups/messages/references.js';
 import { ErrorCodec } from '../../../../actors/objects/model/error-codec.js';
-import { errorOf, ownClasses } from '../../../../actors/objects/model/errors.js';
+import { errorClassesOf, errorOf, ownClasses } from '../../../../actors/objects/model/errors.js';
 import * as objects from '../../../../actors/objects/index.js';
 import { testObject } from '../../../../actors/testkit/index.js';
 import * as toolkit from '../../../../actors/toolkit/index.js';
