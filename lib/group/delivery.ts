@@ -20,7 +20,7 @@ import type { Rank, Seqno } from '../ids.js';
 import { assert, must } from '../assert.js';
 import type { Queue } from '../queue.js';
 import { followTime, nextUnorderedTime } from './clock.js';
-import { emit } from './replica.js';
+import { emit } from './output.js';
 import { type ReceivedMulticasts, split } from '../multicasts/pending.js';
 import { type Group, type ViewState, selfIn } from '../state/group.js';
 import { type AgreedView, rankIn } from '../state/view.js';

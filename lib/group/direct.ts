@@ -3,7 +3,7 @@ import { type Node, log } from '../state/node.js';
 import { type NodeId, nameOf } from '../ids.js';
 import { postP2pMessage } from '../p2p/sending.js';
 import type { P2pMessage } from '../links/messages.js';
-import { emit } from './replica.js';
+import { emit } from './output.js';
 import type { Group } from '../state/group.js';
 
 type DirectMessage = P2pMessage & { readonly kind: 'direct' };

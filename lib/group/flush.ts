@@ -31,7 +31,7 @@ import { Malformed } from '../wire/bytes.js';
 import { install } from './install.js';
 import type { FlushMessage, InstallRecord, FlushReport } from '../wire/flush-messages.js';
 import { holdersOf } from '../membership/roster.js';
-import { updateStatus } from './replica.js';
+import { updateStatus } from './output.js';
 import { fetchCut } from './repair.js';
 import { type Coordination, type Flush, type Group, selfIn, ViewState } from '../state/group.js';
 import { freeze } from '../multicasts/stream.js';

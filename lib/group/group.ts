@@ -13,7 +13,7 @@ import { checkCut, continueFlush, activateView } from './flush.js';
 import { tellWatermark } from './ack-aggregation.js';
 import { noteStable } from './install.js';
 import { askForGaps, repairDue } from './repair.js';
-import { pass, updateStatus } from './replica.js';
+import { pass, updateStatus } from './output.js';
 import { endView } from '../membership/requesting.js';
 import { beginAsk } from '../requests/answers.js';
 import { QueuedMulticast } from '../multicasts/queued.js';

@@ -13,7 +13,7 @@ import type { GroupMember, LeaveCause } from '../membership/configuration.js';
 import { deliverRest } from './delivery.js';
 import type { InstallRecord } from '../wire/flush-messages.js';
 import { replayFuture } from './receive.js';
-import { emit, updateStatus } from './replica.js';
+import { emit, updateStatus } from './output.js';
 import { forgetGone } from '../requests/sessions.js';
 import { type Group, ViewState, selfIn } from '../state/group.js';
 import { beginTransfers, replayEarly } from './transfer.js';

@@ -6,7 +6,7 @@
 import { sendSpareReplies } from '../requests/serving.js';
 import { type Node, trace } from '../state/node.js';
 import { must } from '../assert.js';
-import { pass } from './replica.js';
+import { pass } from './output.js';
 import { mayHaveSuccessor } from '../membership/last-copy.js';
 import { leaveGroup as leaveGroupByConfigChange } from '../membership/requesting.js';
 import { endAsksOf } from '../requests/answers.js';

@@ -14,7 +14,7 @@ import type { Node } from '../state/node.js';
 import { toMembers } from './addressing.js';
 import { Section } from '../wire/packet.js';
 import { ackVectorOf } from './acknowledging.js';
-import { pass } from './replica.js';
+import { pass } from './output.js';
 
 /** The two highest bits of an ack vector's flags hold the place in this list. */
 const notices = [undefined, 'disk-stalls', 'disk-works', 'relief'] as const;

@@ -5,7 +5,7 @@ import type { NodeId } from '../ids.js';
 import { must } from '../assert.js';
 import type { Change, ConfigChange, LeaveCause } from '../membership/configuration.js';
 import { addTarget } from './flush.js';
-import { updateStatus } from './replica.js';
+import { updateStatus } from './output.js';
 import type { Group } from '../state/group.js';
 import { rankIn, type AgreedView, viewOf } from '../state/view.js';
 

@@ -21,7 +21,7 @@ import { earlyBytesMax, earlyOverheadBytes, stateChunksMax, stateChunksTold } fr
 import { type Digest, createDigest, spellDigest, update } from '../wire/digest.js';
 import type { InstallRecord, FlushReport } from '../wire/flush-messages.js';
 import { addDepartures, packDepartures, unpackDepartures } from './departures.js';
-import { pass, updateStatus } from './replica.js';
+import { pass, updateStatus } from './output.js';
 import { forgetGone, forgetServed, servedMessages, servedNumbers, takeServed } from '../requests/sessions.js';
 import { DonorTransfer, type Group, type HeldItem } from '../state/group.js';
 import type { AgreedView } from '../state/view.js';

@@ -4,7 +4,7 @@
  */
 import type { NodeId } from '../ids.js';
 import type { Node } from '../state/node.js';
-import { pass } from './replica.js';
+import { pass } from './output.js';
 import type { Group, PendingFlush } from '../state/group.js';
 import { onAllDisks } from '../durable/confirming.js';
 

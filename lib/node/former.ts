@@ -2,7 +2,7 @@
 import type { Deliveries } from '../events.js';
 import { timeOriginOf } from '../group/clock.js';
 import { deliverRest } from '../group/delivery.js';
-import { pass } from '../group/replica.js';
+import { pass } from '../group/output.js';
 import { bootstrapperOf } from '../membership/domain-ids.js';
 import { keepNotice, noticeIn, readNotice } from '../membership/notices.js';
 import { formerIncarnationOf } from '../membership/restart/votes.js';

@@ -6,7 +6,7 @@ import { activateView } from '../group/flush.js';
 import { takeMulticast } from '../group/group.js';
 import { leaveGroup } from '../group/leaving.js';
 import { sendNotice } from '../group/notices.js';
-import { updateStatus } from '../group/replica.js';
+import { updateStatus } from '../group/output.js';
 import { beginSettling } from '../group/user-flush.js';
 import { Group } from '../state/group.js';
 import { awaitRestore, giveChunk, takeChunk, tellRestored } from '../group/transfer.js';

@@ -42,7 +42,7 @@ import { carryOut } from './outputs.js';
 import { firstDue, serveGroups, wakeTimed } from './serving.js';
 import { Node, log, trace } from '../state/node.js';
 import { forceNode } from './forcing.js';
-import { updateStatus } from '../group/replica.js';
+import { updateStatus } from '../group/output.js';
 import { inherit, votesToKeep } from '../membership/restart/votes.js';
 import { readStoredVotes } from '../legacy/votes.js';
 import { writeVotes } from '../membership/restart/votes-form.js';

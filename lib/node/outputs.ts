@@ -9,7 +9,7 @@ import { followAsks } from '../requests/asking.js';
 import { assertNever } from '../assert.js';
 import { followConfigChange } from '../group/reconfiguration.js';
 import { endGroup } from '../group/leaving.js';
-import { updateStatus } from '../group/replica.js';
+import { updateStatus } from '../group/output.js';
 import { safeDatagramBytes, messageBytesMax, configBytesMax } from '../limits.js';
 import { followPasts } from '../p2p/past.js';
 import {

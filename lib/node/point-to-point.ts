@@ -12,7 +12,7 @@ import { checkBatches } from '../requests/batches.js';
 import { takeBatch } from '../requests/serving.js';
 import { type Reader, concat, owned } from '../wire/bytes.js';
 import { type Node, log, trace } from '../state/node.js';
-import { pass } from '../group/replica.js';
+import { pass } from '../group/output.js';
 
 const nothing = new Uint8Array(0);
 

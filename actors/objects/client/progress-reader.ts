@@ -9,7 +9,7 @@ import { type Packed, unpack } from '../../storage/codec/packed.js';
 import { stackOf, thrownOf } from '../../storage/codec/thrown.js';
 import type { ObjectType } from '../model/definition.js';
 import type { Caller, Progress } from '../model/types.js';
-import { Backlog } from './backlog.js';
+import { Backlog } from './recent-values.js';
 import { beginning, type Cursor, cursorIn, textOf } from './progress-cursor.js';
 
 /** So much waits for a loop that is slow, or has not begun. */

@@ -1,7 +1,7 @@
 /** Drives the generator of a streaming method to its end, whether or not anybody reads. */
 import type { Packed } from '../../storage/codec/packed.js';
 import { nextTurn, sleep } from '../../groups/host/runtime/sleep.js';
-import { bytesOf } from '../client/backlog.js';
+import { bytesOf } from '../client/recent-values.js';
 import type { ObjectType } from '../model/definition.js';
 
 /** A generator that awaits no I/O pauses after so much, so that the node can send it and do its other work. */

@@ -1,7 +1,7 @@
 /** `ctx.stream`: turns what the action of a step reports into a generator, which the method passes on with `yield*`. */
 import { checkFunction } from '../../groups/errors/checks.js';
 import { unpack } from '../../storage/codec/packed.js';
-import { Backlog } from '../client/backlog.js';
+import { Backlog } from '../client/recent-values.js';
 import type { ObjectContext } from '../model/types.js';
 import type { Run } from './run.js';
 

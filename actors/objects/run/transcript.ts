@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import type { Environment } from '../../groups/api/index.js';
 import type { Packed } from '../../storage/codec/packed.js';
-import { Backlog } from '../client/backlog.js';
+import { Backlog } from '../client/recent-values.js';
 
 /** About 25,000 words. */
 const bytesMax = 1024 * 1024;

@@ -5,7 +5,7 @@
  * happened.
  */
 import type { GroupItem } from '../../../lib/events.js';
-import { viewRecordOf } from '../../../lib/group/replica.js';
+import { viewRecordOf } from '../../../lib/group/output.js';
 import type { NodeId } from '../../../lib/ids.js';
 import { spellCause } from '../../../lib/inspection/causes.js';
 import type { Config, GroupState } from '../../../lib/membership/configuration.js';

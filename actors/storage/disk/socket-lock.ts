@@ -7,7 +7,7 @@
  */
 import fs from 'node:fs';
 import { basename } from 'node:path';
-import { claim } from './claims.js';
+import { claim } from './lock-sockets.js';
 import { codeOf, ifPossible } from './failures.js';
 import { standInOf } from './names.js';
 import { createPrivately } from './rights.js';

@@ -451,7 +451,7 @@ export const mutants: readonly Mutant[] = [
     rule: 'X9',
     name: 'a member forgets a state once it has sent it',
     why: 'The state is lost if the member is excluded while it is half sent.',
-    file: 'actors/groups/member/merging/holding.ts',
+    file: 'actors/groups/member/merging/outgoing.ts',
     find: 'for (const event of held) tell(host, event);',
     replace: 'merging.carried = [];\n for (const event of held) tell(host, event);',
     test: 'test/verification/partitions/rules.test.ts',

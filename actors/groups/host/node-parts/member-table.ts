@@ -2,7 +2,7 @@
 import { groupsLeftMax } from '../../../../lib/limits.js';
 import { setRecent } from '../../../../lib/lists.js';
 import { Role } from './role.js';
-import { SendHolds } from './send-holds.js';
+import { SendHolds } from './relay-pauses.js';
 
 /**
  * A node has at most one member in each group. If a program spawns the next while that one still leaves, the new one

@@ -1,6 +1,6 @@
 /** Makes the views that users see from the core's views, once for each view. */
 import type { MemberInfo, ViewInfo } from '../../../../lib/events.js';
-import { viewRecordOf } from '../../../../lib/group/replica.js';
+import { viewRecordOf } from '../../../../lib/group/output.js';
 import { spellCause } from '../../../../lib/inspection/causes.js';
 import type { Departure, Member, View } from '../../types/views.js';
 

@@ -22,7 +22,7 @@ import { warnOfLost } from '../composing/draining.js';
 import { endFlushes, endToldFlushes } from '../answering/flushes.js';
 import { failHeldReads } from '../answering/held-reads.js';
 import { failHeldOutput } from '../answering/output-commit.js';
-import { abandonComponent, sendHeld } from '../merging/holding.js';
+import { abandonComponent, sendHeld } from '../merging/outgoing.js';
 import { abandonState, endTransfers } from '../transfer/joiner.js';
 import { carryAcrossJoin, giveUp } from './unsent-multicasts.js';
 

@@ -30,7 +30,7 @@ import type { Waiter } from '../../host/member-parts/reads.js';
 import type { Merging } from '../../host/replica/merging.js';
 import { renewed } from '../../messages/payload.js';
 import { noteDrop, noteLoss } from '../answering/flushes.js';
-import { stopWaiting } from '../merging/holding.js';
+import { stopWaiting } from '../merging/outgoing.js';
 
 const resendRemedy = 'Read the state, and send again what it lacks';
 

@@ -8,7 +8,7 @@ import { checkedArray, decodedIfValid, parsed, split } from '../input.js';
 import { jsonOf } from '../json.js';
 import { Problem, quoted } from '../problem.js';
 import type { Topic } from './feeds.js';
-import type { StreamsHost } from './host.js';
+import type { StreamsHost } from './services.js';
 
 const argumentLengthMax = 8192;
 

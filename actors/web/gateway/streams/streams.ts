@@ -8,7 +8,7 @@ import { addressedIn, pathsIn, valuesIn } from '../input.js';
 import { peersOf } from '../peers/peers.js';
 import { Problem, quoted, unavailable } from '../problem.js';
 import type { Sink } from '../sink.js';
-import type { StreamsHost } from './host.js';
+import type { StreamsHost } from './services.js';
 import { Lease } from './lease.js';
 import { type Path, pathIn, targetOf } from './paths.js';
 import { entryOf, idOfPage, topicOf, valueBytesMax } from './presence.js';

@@ -9,7 +9,7 @@ import { Windows } from '../queries/windows.js';
 import { EventSubscription } from './events.js';
 import { Feed, type Topic } from './feeds.js';
 import { Bases } from './frames.js';
-import type { StreamsHost } from './host.js';
+import type { StreamsHost } from './services.js';
 import { LivePage } from './live-page.js';
 import { argumentsIn, type Path, type Target, targetOf } from './paths.js';
 import { entryOf, listOf, topicOf } from './presence.js';
