@@ -26,9 +26,9 @@ import { assertNever } from './assert.js';
  * The member's copy of the state. `awaited`: it has not arrived or is not restored yet. `discarded`: it is wrong or of
  * no more use, so the actor drops all deliveries.
  */
-export type Replica = 'awaited' | 'usable' | 'discarded';
+export type ReplicaCondition = 'awaited' | 'usable' | 'discarded';
 
-interface At<Kind, Replicas = Replica, Behind = number> {
+interface At<Kind, Replicas = ReplicaCondition, Behind = number> {
   readonly kind: Kind;
   readonly replica: Replicas;
   /** The number of incarnations by which the actor lags behind its node. Each has left a boundary in the mailbox. */
@@ -58,7 +58,7 @@ export type MemberPhase =
   | (At<'rejoining'> & OwesMerge)
   /** On its way out. It applies what the group still delivers, unless its replica is discarded. */
   | (At<'leaving'> & Fault & { readonly isTentative?: true })
-  | (At<'gone', Replica, 0> & Fault & { readonly error: Error });
+  | (At<'gone', ReplicaCondition, 0> & Fault & { readonly error: Error });
 
 /** Events that only say what has become of the replica. They have no effects. */
 export type ReplicaEvent =
@@ -250,12 +250,12 @@ function to(phase: MemberPhase, ...effects: MemberEffect[]): Stepped {
 }
 
 /** The phase of a member that is in its group. */
-function joined(replica: Replica, behind: number, isMerging = false): Living {
+function joined(replica: ReplicaCondition, behind: number, isMerging = false): Living {
   if (isMerging) return { kind: 'merging', replica, behind };
   return replica === 'usable' ? { kind: 'active', replica, behind } : { kind: 'transferring', replica, behind };
 }
 
-function rejoining({ kind, behind }: MemberPhase, replica: Replica): MemberPhase {
+function rejoining({ kind, behind }: MemberPhase, replica: ReplicaCondition): MemberPhase {
   return { kind: 'rejoining', replica, behind, owesMerge: kind === 'merging' };
 }
 
@@ -263,7 +263,7 @@ function waiting({ replica, owesMerge }: MemberPhase & OwesMerge): MemberPhase {
   return { kind: 'waiting', replica, behind: 0, owesMerge };
 }
 
-function withReplica(phase: Living, replica: Replica, behind = phase.behind): Living {
+function withReplica(phase: Living, replica: ReplicaCondition, behind = phase.behind): Living {
   if (phase.kind === 'transferring' || phase.kind === 'active') return joined(replica, behind);
   return { ...phase, replica, behind };
 }
@@ -273,7 +273,7 @@ function withoutState(phase: Living): Living {
 }
 
 /** The replica at the beginning of a membership. */
-function renewed({ kind, replica }: MemberPhase, ownsState: boolean): Replica {
+function renewed({ kind, replica }: MemberPhase, ownsState: boolean): ReplicaCondition {
   if (kind === 'leaving' && replica === 'discarded') return replica;
   return ownsState && replica === 'usable' ? replica : 'awaited';
 }

@@ -10,7 +10,7 @@ import type { RefCodec } from '../storage/codec/wire-format.js';
 import type { Runtime } from '../groups/host/runtime/runtime.js';
 import { checkedFlag, checkKeys, type ResolvedOptions } from '../groups/host/options/options.js';
 import { InvalidOption } from '../groups/errors/errors.js';
-import type { Terms } from './placement/state.js';
+import type { SharedSettings } from './placement/state.js';
 import type { ShardLayer } from './layer.js';
 import type { KeyedFunc, ShardedProps } from './types.js';
 import { type Version, versionsIn } from '../groups/host/callbacks/versioning.js';
@@ -22,7 +22,9 @@ const nameLengthMax = 200;
 
 /** The props with their defaults. */
 export interface Settings
-  extends Omit<Terms, 'isDurable'>, Pick<ShardedProps<unknown>, 'initialState' | 'initialStateFunc' | 'snapshotEvery'> {
+  extends
+    Omit<SharedSettings, 'isDurable'>,
+    Pick<ShardedProps<unknown>, 'initialState' | 'initialStateFunc' | 'snapshotEvery'> {
   /** Set for objects. */
   readonly layer: ShardLayer<unknown> | undefined;
   /** The oldest first. */

@@ -134,7 +134,7 @@ function p2pMessageUnderWay(hosts: readonly Host[]): string | undefined {
 }
 
 function missingMember(member: LocalMember, hosts: readonly Host[]) {
-  const { phase, stream, group, mailbox, batch, outbox } = member;
+  const { phase, stream, group, mailbox, batch, multicasts } = member;
   if (!isJoined(member)) {
     const founding = foundingWait((member.host.incarnation.core as Node).membership);
     return founding ? `it waits for ${founding.what}: ${founding.who.join(', ')}` : `the member is ${phase.kind}`;
@@ -145,7 +145,8 @@ function missingMember(member: LocalMember, hosts: readonly Host[]) {
   const wanted = hosts.filter((host) => host.members.has(group)).map(({ incarnation }) => incarnation.id);
   if (!isSame(members, wanted)) return `its view is ${members.join(', ')}`;
   if (!mailbox.isEmpty || batch.state === 'running') return `its function has ${mailbox.length} items before it`;
-  if (outbox.stable < outbox.last) return `${outbox.last - outbox.stable} of its multicasts are not stable`;
+  if (multicasts.stable < multicasts.last)
+    return `${multicasts.last - multicasts.stable} of its multicasts are not stable`;
   return undefined;
 }
 

@@ -152,5 +152,5 @@ function followSkip(host: Host, millis: number): void {
   const { lease } = core.membership;
   if (lease.wantedUntil > now && (lease.wantedUntil -= millis) <= now) voidLease(core.membership, now);
   for (const { replica } of host.members.values())
-    for (const link of replica.composing.relay?.links.values() ?? []) link.since -= millis;
+    for (const link of replica.composing.relay?.progress.values() ?? []) link.since -= millis;
 }

@@ -18,7 +18,7 @@ import { endView } from '../membership/requesting.js';
 import { beginAsk } from '../requests/answers.js';
 import { QueuedMulticast } from '../multicasts/queued.js';
 import { admitRequest } from '../requests/serving.js';
-import { endSettling } from './user-flush.js';
+import { endUserFlush } from './user-flush.js';
 import { type Group, type ViewState, queueLengthOf } from '../state/group.js';
 import { continueGiving, giveChunk } from './transfer.js';
 import { traceQueued } from '../state/tracing.js';
@@ -60,7 +60,7 @@ export function serveGroup(node: Node, group: Group): void {
   if (group.giving.size > 0) continueGiving(node, group);
   askToLeave(node, group);
   tellProgress(node, group);
-  endSettling(node, group);
+  endUserFlush(node, group);
 }
 
 function serveDurability(node: Node, group: Group, durability: Durability): void {

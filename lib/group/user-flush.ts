@@ -5,11 +5,11 @@
 import type { NodeId } from '../ids.js';
 import type { Node } from '../state/node.js';
 import { pass } from './output.js';
-import type { Group, PendingFlush } from '../state/group.js';
+import type { Group, UserFlush } from '../state/group.js';
 import { onAllDisks } from '../durable/confirming.js';
 
 /** The user calls `flush`. */
-export function beginSettling(node: Node, group: Group, token: number): void {
+export function beginUserFlush(node: Node, group: Group, token: number): void {
   const { current, lastMessage } = group;
   const ackVector = current ? current.streams.map((stream) => stream.received) : [];
   group.settling.push({ token, message: lastMessage, view: current?.view.id ?? 0, ackVector });
@@ -17,7 +17,7 @@ export function beginSettling(node: Node, group: Group, token: number): void {
 }
 
 /** Tells the user of each flush that has come to its end. */
-export function endSettling(node: Node, group: Group): void {
+export function endUserFlush(node: Node, group: Group): void {
   if (group.settling.length === 0) return;
   const done = group.settling.filter((each) => isOnDisks(group, each) && isSettled(group, each));
   if (done.length === 0) return;
@@ -32,13 +32,13 @@ export function unsettledSenders({ current }: Group): NodeId[] {
   return current.view.members.filter((_, rank) => rank !== current.rank && isUnsettled(rank)).map(({ node }) => node);
 }
 
-function isSettled({ current, stableMessage }: Group, { message, view, ackVector }: PendingFlush): boolean {
+function isSettled({ current, stableMessage }: Group, { message, view, ackVector }: UserFlush): boolean {
   if (!current || stableMessage < message) return false;
   return current.view.id !== view || ackVector.every((seqno, rank) => current.stability.stable(rank) >= seqno);
 }
 
 /** True unless the group is durable and some member's disk lacks what the flush waits for. */
-function isOnDisks({ durability, position, replica }: Group, settling: PendingFlush): boolean {
+function isOnDisks({ durability, position, replica }: Group, settling: UserFlush): boolean {
   if (durability === null) return true;
   if (replica.kind !== 'present' || durability.ownDelivered < settling.message) return false;
   settling.position ??= position;

@@ -7,7 +7,7 @@ import { takeMulticast } from '../group/group.js';
 import { leaveGroup } from '../group/leaving.js';
 import { sendNotice } from '../group/notices.js';
 import { updateStatus } from '../group/output.js';
-import { beginSettling } from '../group/user-flush.js';
+import { beginUserFlush } from '../group/user-flush.js';
 import { Group } from '../state/group.js';
 import { awaitRestore, giveChunk, takeChunk, tellRestored } from '../group/transfer.js';
 import { joinGroup as askToJoin } from '../membership/membership.js';
@@ -62,7 +62,7 @@ export function stepGroup(node: Node, event: Extract<NodeEvent, { group: string 
     case 'direct':
       return sendDirect(node, group, event.to, event.payload);
     case 'flush':
-      return beginSettling(node, group, event.token);
+      return beginUserFlush(node, group, event.token);
     case 'consumed':
       group.backlog.bytes -= event.bytes;
       node.dirty.add(group);

@@ -279,7 +279,7 @@ export class DonorTransfer {
 }
 
 /** One call of `flush` that has not ended. */
-export interface PendingFlush {
+export interface UserFlush {
   readonly token: number;
   /** The last multicast that the user had handed over when it called `flush`. */
   readonly message: MessageNumber;
@@ -356,7 +356,7 @@ export class Group {
   readonly served = new Map<NodeId, Served>();
   repliesBytes = 0;
   /** Flushes of the user that have not ended. */
-  settling: PendingFlush[] = [];
+  settling: UserFlush[] = [];
   readonly queue = new Queue<QueuedMulticast>();
   /** The last multicast that this member has sent. */
   acceptedMessage: MessageNumber;

@@ -18,7 +18,7 @@ const idleMillis = 60_000;
 const none = new Uint8Array(0);
 
 /** What an admin server needs of its node. */
-export interface AdminServerHost {
+export interface AdminServerServices {
   readonly runtime: Pick<Runtime, 'after'>;
   readonly requestBytesMax: number;
   /** The reason to open no session for an operator, or null. */
@@ -50,7 +50,7 @@ export class AdminServer {
   readonly #sessions = new Map<string, ServedSession>();
   #isSweeping = false;
 
-  constructor(private readonly host: AdminServerHost) {}
+  constructor(private readonly services: AdminServerServices) {}
 
   /** Takes in a message of an operator. */
   take(sender: RpcSender, said: Said<'hello' | 'call' | 'bye'>): void {
@@ -68,7 +68,7 @@ export class AdminServer {
 
   #open({ source, address, send }: RpcSender, { name, metadata, share }: Said<'hello'>): ServedSession | undefined {
     const operator = { id: nodeId(name, source), name, address, metadata };
-    const why = this.host.objection(operator);
+    const why = this.services.objection(operator);
     if (why !== null) return void send({ kind: 'refused', why: reasonOf(why) });
     const own = drawShare();
     const key = sessionKey(own, share);
@@ -76,7 +76,7 @@ export class AdminServer {
   }
 
   #call(id: string, session: ServedSession, { send }: RpcSender, said: Said<'call'>): void {
-    const most = this.host.requestBytesMax;
+    const most = this.services.requestBytesMax;
     if (said.length > most)
       return send({ kind: 'refused', why: `the request has ${said.length} bytes, and the node takes ${most}` });
     if (said.number === session.call.number + 1 && session.call.answer) session.call = callOf(said.number);
@@ -93,7 +93,7 @@ export class AdminServer {
       return send({ kind: 'gone' });
     }
     call.isWhole = true;
-    void this.host.serve(operator, bytes).then((answer) => {
+    void this.services.serve(operator, bytes).then((answer) => {
       call.answer = encryptMessage(key, 'answer', number, answer);
       reply(0);
     });
@@ -110,7 +110,7 @@ export class AdminServer {
       }
       this.#sweepLater();
     };
-    this.host.runtime.after(idleMillis, sweep, 'background');
+    this.services.runtime.after(idleMillis, sweep, 'background');
   }
 }
 

@@ -12,7 +12,7 @@ import { OwnReceipt } from '../queues/own-receipt.js';
 import type { FailedMessage } from '../host/replica/system-state.js';
 import type { Host } from '../host/host.js';
 import type { LocalMember } from '../host/local-member.js';
-import { type Failure, isFenced, type LayerBacklog } from '../host/node-parts/shard-route.js';
+import { type FailedEntry, isFenced, type LayerBacklog } from '../host/node-parts/shard-route.js';
 import { whyHeld } from '../messages/backpressure.js';
 import { checkLength, checkReady, sendInMembership } from '../messages/sending.js';
 import { type AdminActions, type FailedRow, RequestFailed } from './requests.js';
@@ -46,14 +46,18 @@ export async function listFailed(
   return { rows, count: own.length + (layer?.failedCount() ?? 0), dropped };
 }
 
-function failureOf([id, time, why, wasAsked, payload]: FailedMessage): Failure {
+function failureOf([id, time, why, wasAsked, payload]: FailedMessage): FailedEntry {
   const start = messageAt(payload, prefixBytes, payload.length);
   // the operator lacks a group's own codec, and gets its bytes
   const message = () => (kindOf(payload) === kindSent ? payload.subarray(start) : encodeValue(bodyOf(payload)));
   return { id, row: () => ({ time, why, wasAsked, message: message() }) };
 }
 
-async function* failuresFrom(offset: number, own: Failure[], layer: LayerBacklog | undefined): AsyncIterable<Failure> {
+async function* failuresFrom(
+  offset: number,
+  own: FailedEntry[],
+  layer: LayerBacklog | undefined,
+): AsyncIterable<FailedEntry> {
   yield* own.slice(offset);
   if (layer) yield* layer.failed(Math.max(0, offset - own.length));
 }
@@ -70,20 +74,20 @@ export async function settleFailed(
   const inLayer = await host.shards.routes.get(group)?.backlog()?.failure(id);
   const member = oldestOf(host, group);
   if (inLayer?.settle) return inLayer.settle(step);
-  const { replica, outbox } = member;
+  const { replica, multicasts } = member;
   const failed = replica.failed?.messages.get(id);
   if (!failed || replica.composing.retried?.has(failed)) return 'unknown';
   const payload = step !== 'remove' ? failed[4] : internal(kindSent, new Uint8Array(0));
   checkReady(member, 'total');
   checkLength(member, payload);
   // the queue needs room for both the header and the message
-  if (outbox.last - outbox.accepted + 2 > host.options.queueLengthMax) return 'busy';
+  if (multicasts.last - multicasts.accepted + 2 > host.options.queueLengthMax) return 'busy';
   if (step !== 'remove' && whyHeld(member) !== undefined) return 'busy';
   (replica.composing.retried ??= new WeakSet()).add(failed);
   const header = { source: retrySource, epoch: id, isDurable: false, floor: 0, first: 1, count: 1 };
   sendInMembership(member, internal(kindOpen, packHeader(header)));
-  const receipt = new OwnReceipt(outbox, sendInMembership(member, payload));
-  outbox.receipts.add(receipt.number, receipt);
+  const receipt = new OwnReceipt(multicasts, sendInMembership(member, payload));
+  multicasts.receipts.add(receipt.number, receipt);
   await (member.isDurable ? receipt.durable : receipt.delivered);
   return 'done';
 }

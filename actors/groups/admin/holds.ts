@@ -21,8 +21,8 @@ export function showHold(member: LocalMember): boolean {
 export async function releaseHold(member: LocalMember): Promise<boolean> {
   if (!showHold(member)) return false;
   checkReady(member, 'total');
-  const receipt = new OwnReceipt(member.outbox, sendInMembership(member, internal(kindHold, Uint8Array.of(0))));
-  member.outbox.receipts.add(receipt.number, receipt);
+  const receipt = new OwnReceipt(member.multicasts, sendInMembership(member, internal(kindHold, Uint8Array.of(0))));
+  member.multicasts.receipts.add(receipt.number, receipt);
   await receipt.durable;
   return true;
 }

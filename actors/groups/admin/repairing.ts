@@ -14,13 +14,13 @@ const pollMillis = 20;
  * have.
  */
 export async function repairGroup(member: LocalMember, keep = ''): Promise<readonly string[]> {
-  const { replica, host, group, settings, merging, outbox } = member;
+  const { replica, host, group, settings, merging, multicasts } = member;
   if (settings.kind === 'plain' || settings.order !== 'total' || merging)
     throw new RequestFailed('failed', `the members of '${group}' need not be equal, so there is nothing to repair`);
   if (!isSettled(member)) throw new RequestFailed('failed', `a member of '${group}' is not ready; try again later`);
   checkReady(member, 'total');
   sendInternal(member, kindRepair, Buffer.from(keep), true);
-  const [id, until] = [`${outbox.node}:${outbox.last}`, host.runtime.now() + repairMillisMax];
+  const [id, until] = [`${multicasts.node}:${multicasts.last}`, host.runtime.now() + repairMillisMax];
   for (;;) {
     await sleep(host.runtime, pollMillis);
     const end = replica.comparing.repairs?.find((repair) => repair.id === id)?.end;

@@ -64,7 +64,7 @@ export function multicast<Msg>(ref: GroupRef<Msg>, message: NoInfer<Msg>, option
   const uniform = options?.uniform ?? false;
   if (mustWait(member)) return holdMulticast(member, message, order, uniform);
   const number = send(member, message, order, uniform);
-  return receiptFor(member.outbox, number);
+  return receiptFor(member.multicasts, number);
 }
 
 const resolved = Promise.resolve();
@@ -164,7 +164,7 @@ export function readMember<State, Result>(
   options: ReadOptions | undefined,
   isFresh = false,
 ): Promise<Awaited<Result>> {
-  const { host, group, outbox } = member;
+  const { host, group, multicasts } = member;
   return new Promise<Awaited<Result>>((resolve, reject) => {
     // an error thrown here rejects the promise
     checkRead(f, options);
@@ -174,7 +174,7 @@ export function readMember<State, Result>(
     const index = options?.linearizable ? null : indexOf(member, options?.lease === true, isFresh);
     const marker = options?.linearizable || ((options?.lease || isFresh) && !index) ? sendMarker(member) : 0;
     const run = () => {
-      if (waiter.marker > 0 && waiter.marker <= waiter.outbox.failed) {
+      if (waiter.marker > 0 && waiter.marker <= waiter.multicasts.failed) {
         reject(new NotAMember(group, 'its node was excluded before the read got its place in the order'));
         return;
       }
@@ -188,9 +188,9 @@ export function readMember<State, Result>(
       }
     };
     const waiter: Waiter = {
-      mark: markSent(outbox),
+      mark: markSent(multicasts),
       isHeld: isBehindHeld(member),
-      outbox,
+      multicasts,
       marker,
       enqueued: member.mailbox.enqueued,
       index,
@@ -201,7 +201,7 @@ export function readMember<State, Result>(
     if (waiter.isHeld) {
       const release = (): void => {
         waiter.isHeld = false;
-        waiter.mark = markSent(waiter.outbox);
+        waiter.mark = markSent(waiter.multicasts);
       };
       const fail = (error: Error): void => {
         member.reads.dropHeld();
@@ -330,12 +330,12 @@ export function explain(ref: GroupRef<never>, options?: { readonly groups?: bool
 }
 
 function explainMember(member: LocalMember): Explanation {
-  const { outbox, stream, host } = member;
+  const { multicasts, stream, host } = member;
   const core = isGone(member) ? undefined : host.incarnation.core && coreOf(host.incarnation.core, member.group);
-  const queued = outbox.last - outbox.accepted;
-  const unstable = outbox.accepted - outbox.stable;
+  const queued = multicasts.last - multicasts.accepted;
+  const unstable = multicasts.accepted - multicasts.stable;
   // the core already counts these as stable; the member's actor has not been told yet
-  const received = Math.max((core?.groups.get(member.group)?.stableMessage ?? 0) - outbox.stable, 0);
+  const received = Math.max((core?.groups.get(member.group)?.stableMessage ?? 0) - multicasts.stable, 0);
   const mailbox = member.mailbox.length;
   const waiting: string[] = [];
   if (host.life.phase === 'opening') waiting.push('the transport is not open yet');
@@ -348,7 +348,7 @@ function explainMember(member: LocalMember): Explanation {
   // the status only follows from the causes above, so it is given only if there are none
   if (stream.status !== 'active' && waiting.length === 0) waiting.push(`${stream.status}: ${stream.why}`);
   if (!hasState(member) && !isGone(member)) waiting.push('this member does not have the state yet');
-  if (queued > 0) waiting.push(`${queued} multicasts (${queuedBytes(outbox)} bytes) wait to be sent`);
+  if (queued > 0) waiting.push(`${queued} multicasts (${queuedBytes(multicasts)} bytes) wait to be sent`);
   if (unstable > received) waiting.push(`${unstable - received} multicasts wait for all members to receive them`);
   if (received > 0)
     waiting.push(`${received} multicasts, which all members have received, wait for this member's own function`);

@@ -162,9 +162,9 @@ function isRunning(host: Host): boolean {
 }
 
 function canWrite(member: LocalMember): boolean {
-  const { host, group, outbox, props } = member;
+  const { host, group, multicasts, props } = member;
   const { core } = host.incarnation;
   const status = core && coreOf(core, group).groups.get(group)?.status;
   if (!isSending(member) || !isSettled(member) || (status !== 'active' && status !== 'changing')) return false;
-  return outbox.last - outbox.accepted < props.queueLengthMax && member.sharded?.isAccepted() !== false;
+  return multicasts.last - multicasts.accepted < props.queueLengthMax && member.sharded?.isAccepted() !== false;
 }

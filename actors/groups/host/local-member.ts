@@ -10,12 +10,12 @@ import type { MemberPhase } from '../../../lib/member-phase.js';
 import type { GroupSettings } from '../../../lib/membership/configuration.js';
 import type { Codec } from '../../storage/codec/own-codec.js';
 import { Mailbox } from '../queues/mailbox.js';
-import type { Outbox } from '../queues/receipts.js';
+import type { OwnMulticasts } from '../queues/receipts.js';
 import type { Host } from './host.js';
 import { Batch } from './member-parts/batch.js';
 import type { Behavior, Versioning } from './member-parts/behavior.js';
 import type { CallHistory } from './member-parts/call-history.js';
-import { Flushes } from './member-parts/flushes.js';
+import { UserFlushes } from './member-parts/flushes.js';
 import type { MemberLife } from './member-parts/life.js';
 import { GroupStream } from './member-parts/observables.js';
 import type { LocalProps } from './member-parts/props.js';
@@ -54,7 +54,7 @@ interface Spawned {
   /** The state of the present membership. */
   replica: Replica;
   /** The numbers and receipts of this member's multicasts. Each incarnation of the node has its own. */
-  outbox: Outbox;
+  multicasts: OwnMulticasts;
 }
 
 /** This node's member of a group. The parts below stand in the order in which a message passes them. */
@@ -65,7 +65,7 @@ export interface LocalMember extends Spawned {
   readonly batch: Batch;
   readonly stream: GroupStream;
   readonly reads: Reads;
-  readonly flushes: Flushes;
+  readonly flushes: UserFlushes;
   readonly transfers: Transfers;
   readonly extensions: Extensions;
   /** The number of dropped messages: those that the full queue has refused, and those that could not be decoded. */
@@ -82,7 +82,7 @@ export function createMember(spawned: Spawned): LocalMember {
     batch: new Batch(),
     stream: new GroupStream(),
     reads: new Reads(),
-    flushes: new Flushes(),
+    flushes: new UserFlushes(),
     transfers: new Transfers(),
     extensions: new Extensions(),
     dropped: 0,

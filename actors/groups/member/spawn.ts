@@ -20,7 +20,7 @@ import { asPlacement, asShard, nameClash } from '../host/node-parts/shard-route.
 import { hostOf, logFieldsOf, registerMember } from '../host/registry.js';
 import { Replica } from '../host/replica/replica.js';
 import { refToGroup } from '../messages/references.js';
-import { outboxOf } from '../messages/sending.js';
+import { ownMulticastsOf } from '../messages/sending.js';
 import { rolloutOf } from './versions/rollout.js';
 import { initialState } from './calling/initial-state.js';
 import { mergingFor } from './merging/settings.js';
@@ -191,7 +191,7 @@ function newMember(host: Host, ref: NactRef, checked: Checked): LocalMember {
     phase: firstPhase(kind === 'plain' && !isPromise(state)),
     life: new MemberLife(actor, props.waitForHolders ?? true),
     replica: new Replica(props.codec !== undefined, state),
-    outbox: outboxOf(host, group, props.durable),
+    multicasts: ownMulticastsOf(host, group, props.durable),
   });
   member.calls.noteCode(behavior);
   return member;

@@ -186,10 +186,10 @@ function settle(member: LocalMember, item: RequestItem, verdict: unknown): void 
  * True if requests have filled half of the queue that a group's shards share. The rest is reserved for commits, since a
  * commit without room would depose the coordinators of all these shards.
  */
-function crowdsOutCommits({ replica, outbox, host, props }: LocalMember): boolean {
+function crowdsOutCommits({ replica, multicasts, host, props }: LocalMember): boolean {
   if ((replica.systemState?.width ?? 1) === 1) return false;
-  const queued = outbox.last - outbox.accepted;
-  return 2 * queued > props.queueLengthMax || 2 * queuedBytes(outbox) > host.options.queueBytesMax;
+  const queued = multicasts.last - multicasts.accepted;
+  return 2 * queued > props.queueLengthMax || 2 * queuedBytes(multicasts) > host.options.queueBytesMax;
 }
 
 /**

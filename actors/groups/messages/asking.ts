@@ -269,5 +269,5 @@ class RunningAsk implements PendingRequest {
 }
 
 function isMember(target: OutsideGroup | LocalMember): target is LocalMember {
-  return 'outbox' in target;
+  return 'multicasts' in target;
 }

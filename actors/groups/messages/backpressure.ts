@@ -69,10 +69,10 @@ export function isCongested({ replica, host }: LocalMember): boolean {
  * it is queued.
  */
 export function mustWait(member: LocalMember): boolean {
-  const { replica, outbox, sending } = member;
+  const { replica, multicasts, sending } = member;
   const { gate } = sending;
   if (!gate && !isSource(replica.systemState)) return false;
-  const isBusy = gate !== undefined || queuedBytes(outbox) >= backlogBytesHigh || whyHeld(member) !== undefined;
+  const isBusy = gate !== undefined || queuedBytes(multicasts) >= backlogBytesHigh || whyHeld(member) !== undefined;
   return isBusy && applyingMember() !== member && !isInTarget();
 }
 
@@ -83,14 +83,14 @@ export function isBehindHeld(member: LocalMember): boolean {
 
 /** Puts a call behind those of its caller. */
 export function hold(member: LocalMember, caller: string, call: HeldCall): void {
-  const { outbox } = member;
+  const { multicasts } = member;
   const gate: Gate = (member.sending.gate ??= {
     lanes: new Map(),
     ownBytes: 0,
     admitted: 0,
     window: 1,
-    outbox,
-    mark: markSent(outbox),
+    multicasts,
+    mark: markSent(multicasts),
   });
   if (member.replica.composing.heldBy !== undefined) gate.pace ??= 'ready';
   const lane = gate.lanes.get(caller) ?? new Queue();
@@ -138,13 +138,13 @@ export function holdMessage(
   go: (copy: unknown) => void,
   fail: HeldCall['fail'],
 ): void {
-  const { codec, outbox, host, sending } = member;
+  const { codec, multicasts, host, sending } = member;
   const { gate } = sending;
   checkReady(member, order, isDispatch);
   const bytes = copyOf(codec.encode(message));
   checkLength(member, bytes);
-  const count = outbox.last - outbox.accepted + ownHeld(member);
-  const queued = queuedBytes(outbox) + (gate?.ownBytes ?? 0);
+  const count = multicasts.last - multicasts.accepted + ownHeld(member);
+  const queued = queuedBytes(multicasts) + (gate?.ownBytes ?? 0);
   if (count >= member.props.queueLengthMax || (queued > 0 && queued + bytes.length > host.options.queueBytesMax))
     throw new GroupFull(member.group, count, queued);
   const node = host.incarnation.id;
@@ -157,10 +157,10 @@ export function holdMessage(
 
 /** `multicast` for a caller that has to wait. Until it is sent, its receipt has a number that no multicast reaches. */
 export function holdMulticast(member: LocalMember, message: unknown, order: Order, uniform: boolean): OwnReceipt {
-  const receipt = new OwnReceipt(member.outbox, --provisionalNumber);
+  const receipt = new OwnReceipt(member.multicasts, --provisionalNumber);
   const go = (copy: unknown): void => {
-    receipt.move(member.outbox, send(member, copy, order, uniform));
-    member.outbox.receipts.add(receipt.number, receipt);
+    receipt.move(member.multicasts, send(member, copy, order, uniform));
+    member.multicasts.receipts.add(receipt.number, receipt);
   };
   const expire = (error: Error) => receipt.fail(new Failure(true, error.message));
   holdMessage(member, message, { order, expire }, go, (error) => receipt.fail(new Failure(false, error.message)));
@@ -183,17 +183,17 @@ export function admitHeld(member: LocalMember, gate: Gate): void {
   if (isFenced(member)) return returnRequests(member);
   if (member.replica.composing.heldBy !== undefined) gate.pace ??= 'ready';
   if (whyHeld(member) !== undefined) return void (gate.window = 1);
-  const { outbox } = member;
-  if (gate.pace === 'pausing' || (gate.outbox === outbox && !sentBefore(outbox, gate.mark))) return;
-  const end = outbox.last + gate.window;
+  const { multicasts } = member;
+  if (gate.pace === 'pausing' || (gate.multicasts === multicasts && !sentBefore(multicasts, gate.mark))) return;
+  const end = multicasts.last + gate.window;
   for (const [caller, lane] of gate.lanes) {
-    if (outbox.last >= end || queuedBytes(outbox) >= backlogBytesHigh || !runFirst(gate, caller, lane)) break;
+    if (multicasts.last >= end || queuedBytes(multicasts) >= backlogBytesHigh || !runFirst(gate, caller, lane)) break;
     // moves the lane to the end, where this loop meets it again
     gate.lanes.delete(caller);
     if (lane.length > 0) gate.lanes.set(caller, lane);
   }
   const window = Math.min((gate.pace ? pacedGrowth : 2) * gate.window, member.props.queueLengthMax);
-  Object.assign(gate, { outbox, mark: markSent(outbox), window });
+  Object.assign(gate, { multicasts, mark: markSent(multicasts), window });
   if (gate.lanes.size === 0) member.sending.gate = undefined;
   else if (gate.pace) pause(member, gate);
 }

@@ -103,13 +103,14 @@ function refused(member: LocalMember, source: string, verdict: unknown): Uint8Ar
  * {@link MessageTooLarge}.
  */
 export function passOnBatch(member: LocalMember, request: RequestHead, { batch, payloads }: AdmittedBatch): void {
-  const { host, outbox, group } = member;
+  const { host, multicasts, group } = member;
   const { queueBytesMax, messageBytesMax } = host.options;
-  const queued = queuedBytes(outbox);
+  const queued = queuedBytes(multicasts);
   // half of the room stays for the member's own multicasts
   const most = Math.min(payloads.length, Math.max(1, Math.floor(roomOf(member) / 2) - 2));
   let bytes = payloads[0]?.length ?? 0;
-  if (queued > 0 && queued + bytes > queueBytesMax) throw new GroupFull(group, outbox.last - outbox.accepted, queued);
+  if (queued > 0 && queued + bytes > queueBytesMax)
+    throw new GroupFull(group, multicasts.last - multicasts.accepted, queued);
   let count = Math.min(most, 1);
   for (; count < most; count++) {
     const { length } = payloads[count] as Uint8Array;

@@ -16,7 +16,7 @@ import { largeMulticastBytes } from '../../../lib/limits.js';
 import type { Order } from '../../../lib/membership/configuration.js';
 import { firstByteOf } from '../../../lib/multicasts/record.js';
 import { createArena, letGo, type Slab, slabWithRoom } from '../../../lib/multicasts/arena.js';
-import { Marker } from '../../storage/codec/wire-format.js';
+import { FirstByte } from '../../storage/codec/wire-format.js';
 import type { NumberedBatch } from '../queues/waiting.js';
 
 /** A longer batch would save little more. */
@@ -102,7 +102,7 @@ export function appendEntry(head: BatchHead, payload: Uint8Array): NumberedBatch
 export function appendBytes(head: BatchHead, message: Uint8Array): NumberedBatch {
   const batch = extended(head, message.length + 1);
   const at = batch.end - message.length;
-  batch.bytes[at - 1] = Marker.raw;
+  batch.bytes[at - 1] = FirstByte.raw;
   batch.bytes.set(message, at);
   return batch;
 }

@@ -17,7 +17,7 @@ import { copyTable, define, StructureTable } from '../../storage/codec/structure
 import { decodeWith, encodeValue, encodeWith } from '../../storage/codec/values.js';
 import { prefixBytes } from '../../storage/codec/send-batch.js';
 import { contextAt, contextIfFits, isTraced, messageAt, tracedBytes } from '../../storage/codec/trace-context.js';
-import { Marker, type RefCodec } from '../../storage/codec/wire-format.js';
+import { FirstByte, type RefCodec } from '../../storage/codec/wire-format.js';
 import { MessageTooLarge, NotEncodable } from '../errors/errors.js';
 import type { Host } from '../host/host.js';
 import type { LocalMember } from '../host/local-member.js';
@@ -61,8 +61,8 @@ export function decodePayload(member: LocalMember, item: Delivery, isShown = fal
   const { codec, host } = member;
   const { structures } = member.replica;
   const { bytes } = item.among;
-  const start = bytes[item.start] === Marker.internal ? messageAt(bytes, item.start, item.end) : item.start;
-  if (structures && bytes[start] === Marker.raw)
+  const start = bytes[item.start] === FirstByte.internal ? messageAt(bytes, item.start, item.end) : item.start;
+  if (structures && bytes[start] === FirstByte.raw)
     return isShown ? copyOf(bytes, start + 1, item.end) : bytesOf(member, item, start + 1);
   if (!structures) return codec.decode(unguarded(bytes.subarray(start, item.end)));
   return decodeWith(structures, bytes, host.refs, start, item.end);
@@ -79,13 +79,13 @@ export function renewed({ replica, host }: LocalMember, payload: Uint8Array, for
   const { structures } = replica;
   if (!structures) return payload;
   const start = messageAt(payload, 0, payload.length);
-  const hasRecords = payload[start] === Marker.record || payload[start] === Marker.records;
+  const hasRecords = payload[start] === FirstByte.record || payload[start] === FirstByte.records;
   return hasRecords ? rewritten(host, payload, former, structures) : renewedRequest(host, payload, former);
 }
 
 /** As {@link renewed}, for a request to a group that uses the library's codec. Requests never use structures. */
 export function renewedRequest(host: Host, payload: Uint8Array, former: NodeId): Uint8Array {
-  const isSame = former === host.incarnation.id || payload[messageAt(payload, 0, payload.length)] === Marker.raw;
+  const isSame = former === host.incarnation.id || payload[messageAt(payload, 0, payload.length)] === FirstByte.raw;
   const { buffer, byteOffset, length } = payload;
   return isSame || !Buffer.from(buffer, byteOffset, length).includes(former)
     ? payload
@@ -126,13 +126,13 @@ function bytesOf({ host }: LocalMember, { among, end, fromRank, view }: Delivery
 
 /** The trace context that came with a multicast or a send, if one did. */
 export function traceContextOf({ among: { bytes }, start, end }: Delivery): Uint8Array | undefined {
-  const at = bytes[start] === Marker.internal && bytes[start + 1] === kindSent ? start + prefixBytes : start;
+  const at = bytes[start] === FirstByte.internal && bytes[start + 1] === kindSent ? start + prefixBytes : start;
   return at + tracedBytes < end && isTraced(bytes, at) ? contextAt(bytes, at) : undefined;
 }
 
 /** True for an internal message, which the user's function does not see. */
 export function isInternal({ among: { bytes }, start, end }: Delivery): boolean {
-  return start === end || (bytes[start] === Marker.internal && kindOf(bytes.subarray(start, end)) !== 0);
+  return start === end || (bytes[start] === FirstByte.internal && kindOf(bytes.subarray(start, end)) !== 0);
 }
 
 /** Handles an internal message. Throws {@link NotDecodable}. */

@@ -12,7 +12,7 @@ import { internal, kindStructure } from '../../storage/codec/internal.js';
 import { definition, takeWanted, type StructureTable } from '../../storage/codec/structures.js';
 import { isBytes } from '../../storage/codec/values.js';
 import { GroupFull, GroupWedged, MessageTooLarge, NotAMember, OrderTooWeak } from '../errors/errors.js';
-import { classOf, closeAll, nextNumber, Outbox, queuedBytes } from '../queues/receipts.js';
+import { classOf, closeAll, nextNumber, OwnMulticasts, queuedBytes } from '../queues/receipts.js';
 import { rangeOf } from '../queues/requests.js';
 import type { Source } from '../queues/waiting.js';
 import { guardOf } from '../host/callbacks/calls.js';
@@ -44,7 +44,7 @@ export function send(
 function sendTraced(...[member, message, order, uniform, isDispatch]: Parameters<typeof submit>): number {
   return inSpan(member, (span) => {
     const number = submit(member, message, order, uniform, isDispatch, span && { context: span.context });
-    span?.sent(`${member.outbox.node}:${number}`);
+    span?.sent(`${member.multicasts.node}:${number}`);
     return number;
   });
 }
@@ -92,7 +92,7 @@ export function submit(
     number = ask ? hand(member, payload, order, uniform, ask) : handPlain(member, payload, order, uniform);
   }
   // kept until it is stable: if it fails, `restore` gets it among the messages that were not sent
-  if (member.behavior.restore && !member.merging) member.outbox.kept.push({ number, message });
+  if (member.behavior.restore && !member.merging) member.multicasts.kept.push({ number, message });
   const { structures } = member.replica;
   if (structures && structures.wanted.length > 0) propose(member, structures);
   return number;
@@ -100,11 +100,11 @@ export function submit(
 
 /** Sends the other members definitions for the structures that occur often in messages. If the queue is too full now, tries again later. */
 function propose(member: LocalMember, structures: StructureTable): void {
-  const { host, outbox, props } = member;
+  const { host, multicasts, props } = member;
   for (const keys of takeWanted(structures)) {
     const isBusy =
-      2 * (outbox.last - outbox.accepted) > props.queueLengthMax ||
-      2 * queuedBytes(outbox) > host.options.queueBytesMax;
+      2 * (multicasts.last - multicasts.accepted) > props.queueLengthMax ||
+      2 * queuedBytes(multicasts) > host.options.queueBytesMax;
     if (!isJoined(member) || isBusy) continue;
     sendInternal(member, kindStructure, definition(structures, keys), true);
   }
@@ -123,15 +123,15 @@ export function passOn(member: LocalMember, request: RequestHead, payload: Uint8
 
 /** Multicasts an internal message in total order. The members' functions do not see it. Throws {@link GroupFull}. */
 export function sendInternal(member: LocalMember, kind: number, body: Uint8Array, uniform: boolean): void {
-  const { outbox, host } = member;
-  if (outbox.last - outbox.accepted >= host.options.queueLengthMax) throw full(member);
+  const { multicasts, host } = member;
+  if (multicasts.last - multicasts.accepted >= host.options.queueLengthMax) throw full(member);
   hand(member, internal(kind, body), 'total', uniform);
 }
 
 /** The number of multicasts that the member's queue can still take. Throws as {@link send} does if it can take none. */
 export function roomOf(member: LocalMember): number {
   checkReady(member, 'total');
-  return member.props.queueLengthMax - (member.outbox.last - member.outbox.accepted);
+  return member.props.queueLengthMax - (member.multicasts.last - member.multicasts.accepted);
 }
 
 /**
@@ -140,10 +140,10 @@ export function roomOf(member: LocalMember): number {
  * {@link GroupFull} at the node's limit, and {@link MessageTooLarge}.
  */
 export function sendInMembership(member: LocalMember, payload: Uint8Array, request?: RequestHead): number {
-  const { host, outbox, group } = member;
-  if (outbox.last - outbox.accepted >= host.options.queueLengthMax) throw full(member);
+  const { host, multicasts, group } = member;
+  if (multicasts.last - multicasts.accepted >= host.options.queueLengthMax) throw full(member);
   checkLength(member, payload);
-  const message = nextNumber(outbox, payload.length, classOf('total', true));
+  const message = nextNumber(multicasts, payload.length, classOf('total', true));
   host.observers.meter?.sent(member, message);
   if (request) post(member, { kind: 'multicast', group, message, payload, order: 'total', uniform: true, request });
   else postInBatch(member, message, payload, 'total', true);
@@ -167,14 +167,14 @@ export function sendMarker(member: LocalMember): number {
 
 /** Throws if the member cannot send a multicast of this order now. */
 export function checkReady(member: LocalMember, order: Order, isDispatch = false): void {
-  const { outbox, group, phase, host } = member;
+  const { multicasts, group, phase, host } = member;
   if (phase.kind === 'gone') throw phase.error;
   if (phase.kind === 'leaving')
     throw new NotAMember(group, phase.fault ?? host.life.diskFailure?.message ?? 'it is leaving');
   refuseWedged(member, isDispatch);
   const isWeaker = order !== member.settings.order && orders.indexOf(order) < orders.indexOf(member.settings.order);
   if (isWeaker && member.settings.kind === 'replicated') throw new OrderTooWeak(group, order, member.settings.order);
-  if (outbox.last - outbox.accepted >= member.props.queueLengthMax) throw full(member);
+  if (multicasts.last - multicasts.accepted >= member.props.queueLengthMax) throw full(member);
 }
 
 /** Throws {@link GroupWedged} if the group is wedged and could not deliver the message, unless the message may wait. */
@@ -205,7 +205,7 @@ function hand(member: LocalMember, payload: Uint8Array, order: Order, uniform: b
 function handPlain(member: LocalMember, payload: Uint8Array, order: Order, uniform: boolean): number {
   const kind = classOf(order, uniform);
   const number = takeNumber(member, payload.length, kind);
-  member.outbox.waiting.add(number, postInBatch(member, number, payload, order, uniform), kind);
+  member.multicasts.waiting.add(number, postInBatch(member, number, payload, order, uniform), kind);
   return number;
 }
 
@@ -219,26 +219,26 @@ function postInBatch(member: LocalMember, number: number, payload: Uint8Array, o
 
 /** As {@link handPlain}, for a byte array that is not encoded yet. Undefined unless it can join a batch. */
 function handBytes(member: LocalMember, message: Uint8Array, order: Order, uniform: boolean): number | undefined {
-  const { host, outbox, group, replica } = member;
-  // the byte `Marker.raw` comes first
+  const { host, multicasts, group, replica } = member;
+  // the byte `FirstByte.raw` comes first
   const length = message.length + 1;
   // an empty array may be detached, and would throw when it has its number
   if (length === 1 || length > host.options.messageBytesMax) return undefined;
   if (!replica.structures || !isSending(member)) return undefined;
   const head = headIn(host.inbox.events, group, order, uniform);
-  if (!head || !mayFollow(head, outbox.last + 1, length)) return undefined;
+  if (!head || !mayFollow(head, multicasts.last + 1, length)) return undefined;
   const kind = classOf(order, uniform);
   const number = takeNumber(member, length, kind);
-  outbox.waiting.add(number, appendBytes(head, message), kind);
+  multicasts.waiting.add(number, appendBytes(head, message), kind);
   return number;
 }
 
 /** The next number. Throws {@link GroupFull} if too many bytes wait. */
 function takeNumber(member: LocalMember, length: number, kind: number): number {
-  const { host, outbox } = member;
-  const queued = queuedBytes(outbox);
+  const { host, multicasts } = member;
+  const queued = queuedBytes(multicasts);
   if (queued > 0 && queued + length > host.options.queueBytesMax) throw full(member);
-  const number = nextNumber(outbox, length, kind);
+  const number = nextNumber(multicasts, length, kind);
   host.observers.meter?.sent(member, number);
   return number;
 }
@@ -249,19 +249,19 @@ function post(member: LocalMember, event: NodeEvent): void {
   else member.sending.hold(event);
 }
 
-function full({ outbox, group }: LocalMember): GroupFull {
-  return new GroupFull(group, outbox.last - outbox.accepted, queuedBytes(outbox));
+function full({ multicasts, group }: LocalMember): GroupFull {
+  return new GroupFull(group, multicasts.last - multicasts.accepted, queuedBytes(multicasts));
 }
 
-/** Returns the outbox of a group in this incarnation of the node. Creates it on first use. */
-export function outboxOf(host: Host, group: string, isDurable = false): Outbox {
-  let outbox = host.incarnation.outboxes.get(group);
-  if (!outbox) {
-    outbox = new Outbox(host.incarnation.id, group, guardOf(host));
-    outbox.last = host.incarnation.lastLeft;
-    closeAll(outbox);
-    host.incarnation.outboxes.set(group, outbox);
+/** Returns the own multicasts to a group in this incarnation of the node. Creates the record on first use. */
+export function ownMulticastsOf(host: Host, group: string, isDurable = false): OwnMulticasts {
+  let multicasts = host.incarnation.multicastsByGroup.get(group);
+  if (!multicasts) {
+    multicasts = new OwnMulticasts(host.incarnation.id, group, guardOf(host));
+    multicasts.last = host.incarnation.lastLeft;
+    closeAll(multicasts);
+    host.incarnation.multicastsByGroup.set(group, multicasts);
   }
-  if (isDurable) outbox.unconfirmed ??= new Queue();
-  return outbox;
+  if (isDurable) multicasts.unconfirmed ??= new Queue();
+  return multicasts;
 }

@@ -32,11 +32,11 @@ export function noteUnreplied({ host, group, replica }: LocalMember, { request }
 
 /** If a `query` on this node waits for the answer to this message, returns a function that rejects it. */
 export function querierOf(
-  { outbox, host, group }: LocalMember,
+  { multicasts, host, group }: LocalMember,
   { from, message }: Delivery,
 ): ((why: string) => void) | undefined {
-  if (from.id !== outbox.node) return undefined;
-  const sender = outbox.senders.get(message) as NactRef | undefined;
+  if (from.id !== multicasts.node) return undefined;
+  const sender = multicasts.senders.get(message) as NactRef | undefined;
   if (sender?.type !== 'temp') return undefined;
   const waiting = host.system.tempReferences.get(sender.id as number);
   return (why) => waiting?.reject?.(new AskFailed(group, why, [], [], true));

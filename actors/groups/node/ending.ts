@@ -61,6 +61,6 @@ function cutOff(member: LocalMember, status: 'left' | 'excluded', why: Error): v
     const also = isBusy ? ', and may still be working on one more' : '';
     member.log.warn(`${leaves} with ${waiting.length} messages not applied${also}: ${remedy}`);
   } else if (isBusy) member.log.warn(`${leaves} while it still works on a message: ${remedy}`);
-  failUndelivered(member.outbox, 'its node left before its own member had applied it');
+  failUndelivered(member.multicasts, 'its node left before its own member had applied it');
   finish(member, why, status);
 }

@@ -67,7 +67,7 @@ export function endHost(host: Host, error: Error | undefined): void {
   for (const member of [...host.members.successors.values(), ...host.members.values()]) {
     finish(member, error ?? new NotAMember(member.group, why));
   }
-  for (const outbox of host.incarnation.outboxes.values()) failRest(outbox, why);
+  for (const multicasts of host.incarnation.multicastsByGroup.values()) failRest(multicasts, why);
   endRemote(host, why);
   endRequests(host.incarnation.requests, why, host.network.transport !== undefined);
   host.incarnation.core = undefined;

@@ -12,8 +12,8 @@ import type { LocalMember } from '../host/local-member.js';
 import { textOf } from '../host/logging/logging.js';
 import { endRemote } from '../messages/remote.js';
 import { askAnew } from '../messages/requesting.js';
-import { outboxOf } from '../messages/sending.js';
-import { carryOver } from '../member/lifecycle/unsent-multicasts.js';
+import { ownMulticastsOf } from '../messages/sending.js';
+import { requeueUnsent } from '../member/lifecycle/unsent-multicasts.js';
 import { enqueueRestarted, takeLastWords } from '../member/pipeline/arriving.js';
 import { endFlushes } from '../member/answering/flushes.js';
 import { advance, finish } from '../member/lifecycle/lifecycle.js';
@@ -44,7 +44,7 @@ export function restart(host: Host, why: string, forced?: Forced, isDisplaced = 
   old.core = undefined;
   const groups = [core, core?.partition.component?.core].flatMap((one) => [...(one?.groups.values() ?? [])]);
   // after a bug the core may have sent multicasts without having reported it
-  for (const { name, acceptedMessage } of groups) noteAccepted(outboxOf(host, name), acceptedMessage);
+  for (const { name, acceptedMessage } of groups) noteAccepted(ownMulticastsOf(host, name), acceptedMessage);
   old.rekeying?.close();
   const unsent = new Map<LocalMember, Undelivered>();
   for (const member of [...host.members.values()]) {
@@ -78,8 +78,8 @@ export function restart(host: Host, why: string, forced?: Forced, isDisplaced = 
   }
   // comes last, because the end of a member makes its successor join
   for (const member of leaving) finish(member, new GroupRefused(member.group, why));
-  for (const outbox of old.outboxes.values())
-    if (!host.members.get(outbox.group)?.merging?.outboxes.includes(outbox)) failRest(outbox, why);
+  for (const multicasts of old.multicastsByGroup.values())
+    if (!host.members.get(multicasts.group)?.merging?.formerMulticasts.includes(multicasts)) failRest(multicasts, why);
   askAnew(host, old, core?.asks);
   endRequests(old.requests, why);
   inheritVotes(host);
@@ -93,15 +93,15 @@ export function restart(host: Host, why: string, forced?: Forced, isDisplaced = 
 const nothingUnsent: Undelivered = { forced: false, isDisplaced: false, unsent: [], uncertain: [], dispatched: [] };
 
 /**
- * Gives the member an outbox for the new incarnation. `node` is the id of the former incarnation, and `unsent` what the
+ * Lets the member number its multicasts anew. `node` is the id of the former incarnation, and `unsent` what the
  * member has left there. Unless it waits for a predecessor, the member joins its group again.
  */
 function beginAgain(member: LocalMember, node: NodeId, unsent = nothingUnsent): void {
-  const { host, group, merging, outbox: former } = member;
-  member.outbox = outboxOf(host, group, member.isDurable);
-  member.sending.replaceHeld(carryOver(member, former, node));
+  const { host, group, merging, multicasts: former } = member;
+  member.multicasts = ownMulticastsOf(host, group, member.isDurable);
+  member.sending.replaceHeld(requeueUnsent(member, former, node));
   if (host.members.get(group) !== member) return;
-  merging?.outboxes.push(former);
+  merging?.formerMulticasts.push(former);
   enqueueRestarted(member, unsent);
   const hasRows = host.shards.routes.get(group)?.rows !== undefined;
   // if the domain was bootstrapped anew, the join first has to decide whether the WAL is still valid
@@ -109,9 +109,9 @@ function beginAgain(member: LocalMember, node: NodeId, unsent = nothingUnsent): 
   advance(member, { kind: 'reincarnate', hasToMerge: merging !== undefined, waits });
 }
 
-/** The messages that a member's outbox still holds at the end of an incarnation. Also logs what becomes of them. */
+/** The messages that a member still keeps at the end of an incarnation. Also logs what becomes of them. */
 function undelivered(member: LocalMember): Omit<Undelivered, 'forced' | 'isDisplaced'> {
-  const { accepted, kept, last, stable, waiting } = member.outbox;
+  const { accepted, kept, last, stable, waiting } = member.multicasts;
   noteUndelivered(member, waiting.countBetween(accepted + 1, last), accepted - stable);
   const uncertain = [...kept].filter(({ number }) => number <= accepted);
   const unsent = [...kept].slice(uncertain.length);
@@ -119,7 +119,7 @@ function undelivered(member: LocalMember): Omit<Undelivered, 'forced' | 'isDispl
   return {
     unsent: messages(unsent),
     uncertain: messages(uncertain),
-    dispatched: messages(unsent.filter(({ number }) => member.outbox.receipts.get(number) === undefined)),
+    dispatched: messages(unsent.filter(({ number }) => member.multicasts.receipts.get(number) === undefined)),
   };
 }
 

@@ -39,7 +39,7 @@ export function newIncarnation(
     id,
     number: incarnation,
     forced,
-    outboxes: new Map(),
+    multicastsByGroup: new Map(),
     lastLeft: 0,
     requests: createRequests(),
     trace: openTrace(options, id, runtime, former === undefined),

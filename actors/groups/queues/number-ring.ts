@@ -1,5 +1,5 @@
 /**
- * Items by number, such as the receipts of an outbox that are still in use. Numbers count up, and items are removed
+ * Items by number, such as the receipts of multicasts that are still in use. Numbers count up, and items are removed
  * roughly from the oldest on. So a ring buffer holds them at a fraction of the cost of a Map.
  */
 export class NumberRing<Item> {

@@ -13,7 +13,7 @@ export interface Guard {
   check(group: string, what: string, refuse: (error: Error) => void): Error | undefined;
 }
 
-/** What a receipt needs of its outbox. */
+/** What a receipt needs of its member's multicasts. */
 export interface Issuer {
   /** The node's id, the first half of the ids of its multicasts. */
   readonly node: string;

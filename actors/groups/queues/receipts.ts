@@ -31,7 +31,7 @@ export function ofClass(kind: number): { readonly order: Order; readonly uniform
 }
 
 /** This node's multicasts in one group during one incarnation of the node. */
-export class Outbox implements Issuer {
+export class OwnMulticasts implements Issuer {
   /** All up to this number are accepted or have failed. */
   accepted = 0;
   /** All up to this number are stable or have failed. */
@@ -65,77 +65,91 @@ export class Outbox implements Issuer {
 }
 
 /** Bytes of multicasts that flow control holds back. */
-export function queuedBytes(outbox: Outbox): number {
-  const { sizes, last, accepted } = outbox;
+export function queuedBytes(multicasts: OwnMulticasts): number {
+  const { sizes, last, accepted } = multicasts;
   const mask = sizes.length - 1;
   return (sizes[last & mask] as number) - (sizes[accepted & mask] as number);
 }
 
 /** Assigns the next number. */
-export function nextNumber(outbox: Outbox, bytes: number, kind: number): number {
+export function nextNumber(multicasts: OwnMulticasts, bytes: number, kind: number): number {
   // doubles the ring: with two copies in a row, each number finds its total at its new place
-  if (outbox.last + 1 - outbox.accepted >= outbox.sizes.length) outbox.sizes = outbox.sizes.concat(outbox.sizes);
-  const { sizes } = outbox;
-  const before = sizes[outbox.last & (sizes.length - 1)] as number;
-  outbox.last += 1;
-  sizes[outbox.last & (sizes.length - 1)] = before + bytes;
-  outbox.sentByClass[kind] = outbox.last;
-  return outbox.last;
+  if (multicasts.last + 1 - multicasts.accepted >= multicasts.sizes.length)
+    multicasts.sizes = multicasts.sizes.concat(multicasts.sizes);
+  const { sizes } = multicasts;
+  const before = sizes[multicasts.last & (sizes.length - 1)] as number;
+  multicasts.last += 1;
+  sizes[multicasts.last & (sizes.length - 1)] = before + bytes;
+  multicasts.sentByClass[kind] = multicasts.last;
+  return multicasts.last;
 }
 
 /** The receipt for a multicast that has just got its number. */
-export function receiptFor(outbox: Outbox, number: number): OwnReceipt {
-  const receipt = new OwnReceipt(outbox, number);
-  outbox.receipts.add(number, receipt);
+export function receiptFor(multicasts: OwnMulticasts, number: number): OwnReceipt {
+  const receipt = new OwnReceipt(multicasts, number);
+  multicasts.receipts.add(number, receipt);
   return receipt;
 }
 
 /** Notes that own multicasts up to `number` are accepted. */
-export function noteAccepted(outbox: Outbox, number: number): void {
-  const from = outbox.accepted;
+export function noteAccepted(multicasts: OwnMulticasts, number: number): void {
+  const from = multicasts.accepted;
   if (number <= from) return;
-  outbox.accepted = number;
-  outbox.waiting.release(number);
-  outbox.receipts.forEach(from + 1, number, (receipt) => receipt.settleAccepted());
+  multicasts.accepted = number;
+  multicasts.waiting.release(number);
+  multicasts.receipts.forEach(from + 1, number, (receipt) => receipt.settleAccepted());
 }
 
 /** Notes that this node's actor has applied an own multicast. */
-export function noteDelivered(outbox: Outbox, number: number, kind: number, position: number): void {
-  outbox.deliveredByClass[kind] = number;
-  if (outbox.senders.size > 0) outbox.senders.delete(number);
-  const receipt = outbox.receipts.get(number);
+export function noteDelivered(multicasts: OwnMulticasts, number: number, kind: number, position: number): void {
+  multicasts.deliveredByClass[kind] = number;
+  if (multicasts.senders.size > 0) multicasts.senders.delete(number);
+  const receipt = multicasts.receipts.get(number);
   if (!receipt) return;
   receipt.settleDelivered(position);
-  outbox.unconfirmed?.push(receipt);
-  if (number <= outbox.stable) outbox.receipts.delete(number);
+  multicasts.unconfirmed?.push(receipt);
+  if (number <= multicasts.stable) multicasts.receipts.delete(number);
 }
 
 /** Notes that own multicasts up to `number` are stable. */
-export function noteStable(outbox: Outbox, number: number): void {
-  noteAccepted(outbox, number);
-  const from = outbox.stable;
+export function noteStable(multicasts: OwnMulticasts, number: number): void {
+  noteAccepted(multicasts, number);
+  const from = multicasts.stable;
   if (number <= from) return;
-  outbox.stable = number;
-  while (outbox.kept.first && outbox.kept.first.number <= number) outbox.kept.shift();
-  outbox.receipts.forEach(from + 1, number, (receipt) => {
+  multicasts.stable = number;
+  while (multicasts.kept.first && multicasts.kept.first.number <= number) multicasts.kept.shift();
+  multicasts.receipts.forEach(from + 1, number, (receipt) => {
     receipt.settleStable();
-    if (receipt.position !== undefined) outbox.receipts.delete(receipt.number);
+    if (receipt.position !== undefined) multicasts.receipts.delete(receipt.number);
   });
 }
 
 /**
  * Notes that own multicasts `first` to `last` have failed. The first `maybeDelivered` of them may have been delivered.
  */
-export function noteFailed(outbox: Outbox, first: number, last: number, maybeDelivered: number, why: string): void {
-  outbox.failed = Math.max(outbox.failed, last);
-  if (first <= outbox.accepted + 1) outbox.accepted = Math.max(outbox.accepted, last);
-  if (first <= outbox.stable + 1) outbox.stable = Math.max(outbox.stable, last);
-  failReceipts(outbox, first, last, maybeDelivered, why);
-  outbox.waiting.drop(first, last);
-  for (const number of outbox.senders.keys()) if (number >= first && number <= last) outbox.senders.delete(number);
+export function noteFailed(
+  multicasts: OwnMulticasts,
+  first: number,
+  last: number,
+  maybeDelivered: number,
+  why: string,
+): void {
+  multicasts.failed = Math.max(multicasts.failed, last);
+  if (first <= multicasts.accepted + 1) multicasts.accepted = Math.max(multicasts.accepted, last);
+  if (first <= multicasts.stable + 1) multicasts.stable = Math.max(multicasts.stable, last);
+  failReceipts(multicasts, first, last, maybeDelivered, why);
+  multicasts.waiting.drop(first, last);
+  for (const number of multicasts.senders.keys())
+    if (number >= first && number <= last) multicasts.senders.delete(number);
 }
 
-function failReceipts({ receipts }: Outbox, first: number, last: number, maybeDelivered: number, why: string): void {
+function failReceipts(
+  { receipts }: OwnMulticasts,
+  first: number,
+  last: number,
+  maybeDelivered: number,
+  why: string,
+): void {
   receipts.forEach(first, last, (receipt) => {
     receipt.fail(new Failure(receipt.number < first + maybeDelivered, why));
     receipts.delete(receipt.number);
@@ -143,90 +157,97 @@ function failReceipts({ receipts }: Outbox, first: number, last: number, maybeDe
 }
 
 /** Notes that all members have the multicasts up to this position on disk. */
-export function noteDurable({ unconfirmed }: Outbox, position: number): void {
+export function noteDurable({ unconfirmed }: OwnMulticasts, position: number): void {
   while ((unconfirmed?.first?.position ?? Infinity) <= position) unconfirmed?.shift()?.settleDurable();
 }
 
 /** Notes that this node will never hear whether its delivered multicasts have become durable. */
-export function failUnconfirmed({ unconfirmed }: Outbox, why: string): void {
+export function failUnconfirmed({ unconfirmed }: OwnMulticasts, why: string): void {
   for (let receipt = unconfirmed?.shift(); receipt; receipt = unconfirmed?.shift())
     receipt.settleDurable(new Failure(true, why));
 }
 
 /** Notes that an own multicast was numbered but never sent, because its member had ended. */
-export function failUnsent(outbox: Outbox, number: number, why: string): void {
-  failReceipts(outbox, number, number, 0, why);
-  outbox.senders.delete(number);
-  outbox.waiting.drop(number, number);
-  outbox.unsent = number;
+export function failUnsent(multicasts: OwnMulticasts, number: number, why: string): void {
+  failReceipts(multicasts, number, number, 0, why);
+  multicasts.senders.delete(number);
+  multicasts.waiting.drop(number, number);
+  multicasts.unsent = number;
 }
 
 /** A new membership begins: ends the numbers of earlier ones that the core never received. */
-export function closeUnsent(outbox: Outbox): void {
-  closeTo(outbox, outbox.unsent);
+export function closeUnsent(multicasts: OwnMulticasts): void {
+  closeTo(multicasts, multicasts.unsent);
 }
 
-function closeTo(outbox: Outbox, number: number): void {
-  outbox.accepted = Math.max(outbox.accepted, number);
-  outbox.stable = Math.max(outbox.stable, number);
-  outbox.failed = Math.max(outbox.failed, number);
-  outbox.waiting.release(outbox.accepted);
+function closeTo(multicasts: OwnMulticasts, number: number): void {
+  multicasts.accepted = Math.max(multicasts.accepted, number);
+  multicasts.stable = Math.max(multicasts.stable, number);
+  multicasts.failed = Math.max(multicasts.failed, number);
+  multicasts.waiting.release(multicasts.accepted);
 }
 
 /**
  * Gives a multicast that no other node has seen a new number in a later membership, perhaps in a new incarnation. Its
- * receipt and its sender move along. If both outboxes are the same, call {@link closeAll} first.
+ * receipt and its sender move along. If both records are the same, call {@link closeAll} first.
  */
-export function renumber(former: Outbox, old: number, outbox: Outbox, bytes: number, kind: number): number {
-  const number = nextNumber(outbox, bytes, kind);
+export function renumber(
+  former: OwnMulticasts,
+  old: number,
+  multicasts: OwnMulticasts,
+  bytes: number,
+  kind: number,
+): number {
+  const number = nextNumber(multicasts, bytes, kind);
   const receipt = former.receipts.get(old);
   if (receipt) {
     former.receipts.delete(old);
-    receipt.move(outbox, number);
-    outbox.receipts.add(number, receipt);
+    receipt.move(multicasts, number);
+    multicasts.receipts.add(number, receipt);
   }
   if (former.senders.has(old)) {
-    outbox.senders.set(number, former.senders.get(old));
+    multicasts.senders.set(number, former.senders.get(old));
     former.senders.delete(old);
   }
   return number;
 }
 
 /** Finishes all numbers in use. Multicasts that are still to be sent get new ones. */
-export function closeAll(outbox: Outbox): void {
-  closeTo(outbox, outbox.last);
+export function closeAll(multicasts: OwnMulticasts): void {
+  closeTo(multicasts, multicasts.last);
 }
 
 /**
- * Ends the outbox with the node's incarnation. Fails every multicast that is not stable, and every stable one that was
+ * Ends the own multicasts with the node's incarnation. Fails every multicast that is not stable, and every stable one that was
  * not delivered here.
  */
-export function failRest(outbox: Outbox, why: string): void {
-  const first = outbox.stable + 1;
-  if (first <= outbox.last) noteFailed(outbox, first, outbox.last, Math.max(0, outbox.accepted - outbox.stable), why);
-  failUndelivered(outbox, why);
-  outbox.failed = outbox.last;
+export function failRest(multicasts: OwnMulticasts, why: string): void {
+  const first = multicasts.stable + 1;
+  if (first <= multicasts.last)
+    noteFailed(multicasts, first, multicasts.last, Math.max(0, multicasts.accepted - multicasts.stable), why);
+  failUndelivered(multicasts, why);
+  multicasts.failed = multicasts.last;
 }
 
 /** By class: the last number that must be delivered here before a read that begins now. */
 export type ReadMark = readonly number[];
 
 /** Fails the multicasts that are stable but not delivered here, because this node's actor applies nothing more. */
-export function failUndelivered(outbox: Outbox, why: string): void {
-  failUnconfirmed(outbox, why);
-  failReceipts(outbox, 1, outbox.stable, Infinity, why);
+export function failUndelivered(multicasts: OwnMulticasts, why: string): void {
+  failUnconfirmed(multicasts, why);
+  failReceipts(multicasts, 1, multicasts.stable, Infinity, why);
 }
 
 /** Marks the multicasts so far. */
-export function markSent(outbox: Outbox): ReadMark {
-  return outbox.sentByClass.slice();
+export function markSent(multicasts: OwnMulticasts): ReadMark {
+  return multicasts.sentByClass.slice();
 }
 
 /** True if every multicast before the mark is delivered here, or never will be. */
-export function sentBefore(outbox: Outbox, mark: ReadMark): boolean {
+export function sentBefore(multicasts: OwnMulticasts, mark: ReadMark): boolean {
   for (let kind = 0; kind < classes; kind++) {
     const number = mark[kind] as number;
-    if (number > (outbox.deliveredByClass[kind] as number) && number > outbox.failed) return false;
+    if (number > (multicasts.deliveredByClass[kind] as number) && number > multicasts.failed) return false;
   }
   return true;
 }

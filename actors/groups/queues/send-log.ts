@@ -7,7 +7,7 @@
 import { kindSent } from '../../storage/codec/internal.js';
 import { blocksOf, lengthAt, lengthBytes, prefixBytes, writeLength } from '../../storage/codec/send-batch.js';
 import { isTraced, tracedBytes } from '../../storage/codec/trace-context.js';
-import { Marker } from '../../storage/codec/wire-format.js';
+import { FirstByte } from '../../storage/codec/wire-format.js';
 
 const capacityMin = 256;
 /** Up to this length a loop copies more quickly than a native call. */
@@ -105,7 +105,7 @@ export class SendLog {
     const bytes = this.#bytes;
     writeLength(bytes, this.#end, prefixBytes + length);
     let at = this.#end + lengthBytes;
-    bytes[at++] = Marker.internal;
+    bytes[at++] = FirstByte.internal;
     bytes[at++] = kindSent;
     if (length > shortBytes) bytes.set(message, at);
     else for (let i = 0; i < length; i++) bytes[at + i] = message[i] as number;

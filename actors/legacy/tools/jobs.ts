@@ -6,10 +6,10 @@
  */
 import { copyOf } from '../../toolkit/jobs/backlog.js';
 import { convict, processesOf } from '../../toolkit/jobs/quarantine.js';
-import type { Described, JobNotice, JobOp, JobTurn } from '../../toolkit/jobs/records.js';
+import type { Described, JobNotice, JobOp, QueueMachineContext } from '../../toolkit/jobs/records.js';
 import { askForTicks, followSchedules } from '../../toolkit/jobs/schedules.js';
 import type { JobState } from '../../toolkit/jobs/state.js';
-import type { Steps, Turn } from '../../toolkit/link/machine.js';
+import type { Steps, MachineContext } from '../../toolkit/link/machine.js';
 
 /** See rules.ts. */
 export class OldQueue implements Steps<JobOp, JobNotice> {
@@ -24,14 +24,14 @@ export class OldQueue implements Steps<JobOp, JobNotice> {
     for (const job of suspects) queue.stageIndex.put(job, 'delayed');
   }
 
-  end(sessions: readonly string[], turn: Turn<unknown>): void {
+  end(sessions: readonly string[], turn: MachineContext<unknown>): void {
     const { queue } = this;
     followSchedules(queue, queue.extras, {});
     for (const session of sessions) turn.notify(session, ['upgraded']);
     askForTicks(queue, queue.extras, processesOf(queue).keys(), turn);
   }
 
-  apply(op: JobOp, session: string, turn: JobTurn): unknown {
+  apply(op: JobOp, session: string, turn: QueueMachineContext): unknown {
     const { queue } = this;
     switch (op[0]) {
       case 'add':
@@ -70,10 +70,10 @@ export class OldQueue implements Steps<JobOp, JobNotice> {
     }
   }
 
-  advance(turn: JobTurn): void {
+  advance(turn: QueueMachineContext): void {
     const { queue } = this;
     const { bounds } = queue;
-    const notify: JobTurn['notify'] = (session, notice) =>
+    const notify: QueueMachineContext['notify'] = (session, notice) =>
       turn.notify(session, notice[0] === 'run' ? (notice.slice(0, 5) as unknown as JobNotice) : notice);
     queue.bounds = { ...bounds, isPaused: false };
     queue.advance({ time: turn.time, emit: undefined, notify });
@@ -82,7 +82,7 @@ export class OldQueue implements Steps<JobOp, JobNotice> {
   }
 
   /** The job of a lost worker began again at once. */
-  drop(sessions: ReadonlySet<string>, turn: JobTurn): void {
+  drop(sessions: ReadonlySet<string>, turn: QueueMachineContext): void {
     const { queue } = this;
     for (const { key, session } of queue.workers.values()) if (sessions.has(session)) queue.workers.delete(key);
     queue.drop(sessions, turn);

@@ -1,6 +1,6 @@
 /** Rate limits under the rules of release 0.2.0. A window had no known length, and never moved. */
 import type { LimitOp, LimitState } from '../../toolkit/limits/state.js';
-import type { Steps, Turn } from '../../toolkit/link/machine.js';
+import type { Steps, MachineContext } from '../../toolkit/link/machine.js';
 
 /** See rules.ts. */
 export class OldLimits implements Steps<LimitOp, never> {
@@ -13,13 +13,13 @@ export class OldLimits implements Steps<LimitOp, never> {
 
   end(): void {}
 
-  apply(op: LimitOp, session: string, turn: Turn<never>): unknown {
+  apply(op: LimitOp, session: string, turn: MachineContext<never>): unknown {
     if (op[0] === 'take') return this.state.takeAsStored(op, turn.time);
     const isUnknown = op[0] === 'lower' || op[0] === 'prolong';
     return this.state.apply(isUnknown ? ['refund', op[1], op[2], op[3]] : op, session, turn);
   }
 
-  advance(turn: Turn<never>): void {
+  advance(turn: MachineContext<never>): void {
     this.state.advance(turn);
   }
 }

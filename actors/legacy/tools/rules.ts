@@ -6,7 +6,7 @@
  */
 import { JobState } from '../../toolkit/jobs/state.js';
 import { LimitState } from '../../toolkit/limits/state.js';
-import type { Steps, Turn } from '../../toolkit/link/machine.js';
+import type { Steps, MachineContext } from '../../toolkit/link/machine.js';
 import type { ToolState } from '../../toolkit/link/sessions.js';
 import { MapState } from '../../toolkit/map/state.js';
 import type { View } from '../../groups/types/views.js';
@@ -29,7 +29,7 @@ export function stepsOf(state: ToolState): Steps {
 }
 
 /** Brings the state to the rules of a view, before that is applied. `turn` is called only if they change. */
-export function followRules(state: ToolState, view: View, turn: () => Turn<unknown>): void {
+export function followRules(state: ToolState, view: View, turn: () => MachineContext<unknown>): void {
   const isOld = predatesEffects(view);
   if (isOld && state.isUpToDate) {
     delete state.isUpToDate;

@@ -9,7 +9,7 @@ import { type Packed, unpack } from '../../storage/codec/packed.js';
 import { stackOf, thrownOf } from '../../storage/codec/thrown.js';
 import type { ObjectType } from '../model/definition.js';
 import type { Caller, Progress } from '../model/types.js';
-import { Backlog } from './recent-values.js';
+import { RecentValues } from './recent-values.js';
 import { beginning, type Cursor, cursorIn, textOf } from './progress-cursor.js';
 
 /** So much waits for a loop that is slow, or has not begun. */
@@ -22,7 +22,7 @@ export class ProgressReader {
   /** The caller's async context. Messages come in that of any code that has woken the node. */
   readonly #context: Scope | undefined;
   /** The values since the last restart. */
-  #values: Backlog | undefined;
+  #values: RecentValues | undefined;
   #restarts = 0;
   /** Wakes the loops that wait. Undefined until the first begins. */
   #waiting: (() => void)[] | undefined;
@@ -82,7 +82,7 @@ export class ProgressReader {
 
   #add(cursor: Cursor, value: Packed | undefined): void {
     this.#cursor = cursor;
-    this.#values ??= new Backlog(0);
+    this.#values ??= new RecentValues(0);
     // a caller with `onProgress` seldom has a loop as well
     if (!this.#onProgress || this.#waiting) this.#values.bytesMax = bytesMax;
     this.#values.push(value);

@@ -10,7 +10,7 @@ export function bytesOf(value: Packed | undefined): number {
 }
 
 /** Values, numbered from 0. It has those from `first` up to `end`, and always the last. Undefined stands for a gap. */
-export class Backlog {
+export class RecentValues {
   first = 0;
   end = 0;
   bytes = 0;

@@ -15,7 +15,7 @@ import type { Effect } from '../replica/records/shard.js';
 import type { Messenger } from '../transactions/messenger.js';
 import type { ShardCatalog } from './catalog.js';
 import type { IndexSet } from './index-set.js';
-import { type Held, locksAmong, outlast } from './intents.js';
+import { type FoundLock, locksAmong, outlast } from './intents.js';
 import { isUnbuilt } from './phases.js';
 import { Scan } from './scan.js';
 
@@ -65,7 +65,7 @@ function differsIn(index: Index, { found, wanted }: Mismatch): boolean {
 
 /** The work of one term for one set of indexes: a sample, then the walk that mends listings, then a scrub. */
 export class Build {
-  #earlierIntents: readonly Held[] = [];
+  #earlierIntents: readonly FoundLock[] = [];
   readonly #scan: Scan;
   /** The key from which on the scrub has yet to compare, while it lasts. */
   #scrubFrom: string | undefined;
@@ -81,7 +81,7 @@ export class Build {
   }
 
   /** Other code may have claimed for these, so they keep the unbuilt indexes waiting. Known before the sample. */
-  get earlierIntents(): readonly Held[] {
+  get earlierIntents(): readonly FoundLock[] {
     return this.#earlierIntents;
   }
 

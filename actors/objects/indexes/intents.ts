@@ -16,7 +16,7 @@ const pause = { first: 1, asking: 8, most: 128 };
 const woundAfterLooks = 7;
 
 /** A lock, as it was found. */
-export interface Held {
+export interface FoundLock {
   readonly coordinator: Coordinator;
   readonly messenger: Messenger;
   readonly key: string;
@@ -24,31 +24,31 @@ export interface Held {
   readonly hasIntents: boolean;
 }
 
-type Shards = readonly Pick<Held, 'coordinator' | 'messenger'>[];
+type Shards = readonly Pick<FoundLock, 'coordinator' | 'messenger'>[];
 
 /** The locks that these shards have now. */
-export function locksAmong(shards: Shards): Held[] {
-  const held: Held[] = [];
+export function locksAmong(shards: Shards): FoundLock[] {
+  const held: FoundLock[] = [];
   for (const { coordinator, messenger } of shards)
     for (const [key, { attempt, intents }] of coordinator.rows.locks.range())
       held.push({ coordinator, messenger, key, attempt, hasIntents: intents.length > 0 });
   return held;
 }
 
-function isThere({ coordinator, key, attempt }: Held): boolean {
+function isThere({ coordinator, key, attempt }: FoundLock): boolean {
   return coordinator.rows.locks.get(key)?.attempt.id === attempt.id;
 }
 
 /** Names the root of one of these locks, unless all are gone. That follows an index's title. */
-export function whyHeld(locks: readonly Held[]): string | undefined {
+export function whyHeld(locks: readonly FoundLock[]): string | undefined {
   const attempt = locks.find(isThere)?.attempt;
   // a key may be shown only by its label, which this process may lack
   return attempt && `waits for the transaction '${attempt.method}' of '${attempt.root.kind}': see explain`;
 }
 
 /** Resolves when these locks are gone. It wounds those that stay, since they may be waiting for it. */
-export async function outlast(locks: readonly Held[], isWanted: () => boolean): Promise<void> {
-  const awaitEnd = async (held: Held): Promise<void> => {
+export async function outlast(locks: readonly FoundLock[], isWanted: () => boolean): Promise<void> {
+  const awaitEnd = async (held: FoundLock): Promise<void> => {
     const {
       coordinator,
       key,
@@ -75,8 +75,8 @@ export async function awaitDecided(
 ): Promise<void> {
   let held = locksAmong(shards).filter(({ key, hasIntents }) => hasIntents && (!keys || keys.has(key)));
   const running = new Set<string>();
-  const matters = (each: Held): boolean => isWanted() && !running.has(each.attempt.id) && isThere(each);
-  const ask = async ({ messenger, attempt: { root, id } }: Held): Promise<void> => {
+  const matters = (each: FoundLock): boolean => isWanted() && !running.has(each.attempt.id) && isThere(each);
+  const ask = async ({ messenger, attempt: { root, id } }: FoundLock): Promise<void> => {
     const isNeeded = (): boolean => held.some(({ attempt }) => attempt.id === id);
     const reply = await messenger.request<boolean>(root, { kind: 'peek', id });
     const hasFailed = reply instanceof CallFailed;

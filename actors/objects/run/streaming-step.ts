@@ -1,7 +1,7 @@
 /** `ctx.stream`: turns what the action of a step reports into a generator, which the method passes on with `yield*`. */
 import { checkFunction } from '../../groups/errors/checks.js';
 import { unpack } from '../../storage/codec/packed.js';
-import { Backlog } from '../client/recent-values.js';
+import { RecentValues } from '../client/recent-values.js';
 import type { ObjectContext } from '../model/types.js';
 import type { Run } from './run.js';
 
@@ -16,7 +16,7 @@ export function streamingStep<Value, Result>(
   action: (report: (value: Value) => void, id: string) => Result,
 ): AsyncGenerator<Value, Awaited<Result>> {
   if (run.isOpen) checkFunction('the action of ctx.stream(name, action)', action);
-  const values = new Backlog(bytesMax);
+  const values = new RecentValues(bytesMax);
   let hasActed = false;
   let hasEnded = false;
   let wake: (() => void) | undefined;

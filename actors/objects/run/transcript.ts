@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import type { Environment } from '../../groups/api/index.js';
 import type { Packed } from '../../storage/codec/packed.js';
-import { Backlog } from '../client/recent-values.js';
+import { RecentValues } from '../client/recent-values.js';
 
 /** About 25,000 words. */
 const bytesMax = 1024 * 1024;
@@ -13,7 +13,7 @@ const afterEnd = { millis: 10_000, bytesMax: 32 * 1024 * 1024, overheadBytes: 10
 export class Transcript {
   /** Names the run among all runs of its call, at any coordinator. */
   readonly run = randomBytes(9).toString('base64url');
-  readonly values = new Backlog(bytesMax);
+  readonly values = new RecentValues(bytesMax);
   readonly listeners = new Set<() => void>();
 
   /** Undefined stands for a gap. */

@@ -123,7 +123,7 @@ function ownMember({ members }: Host, group: string): OwnMember | null {
   const member = members.get(group);
   if (!member) return null;
   const { status, why, since } = member.stream;
-  const { last, accepted, stable } = member.outbox;
+  const { last, accepted, stable } = member.multicasts;
   return { status, why, since, queued: last - accepted, unstable: accepted - stable, mailbox: member.mailbox.length };
 }
 

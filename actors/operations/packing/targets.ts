@@ -4,7 +4,7 @@
  */
 import { groupAtOrBelow, ownerOfGroup, partIn } from '../../../lib/shard-names.js';
 import { blocksOf, prefixBytes } from '../../storage/codec/send-batch.js';
-import { RelayLink } from '../../groups/host/replica/effect-state.js';
+import { SendProgress } from '../../groups/host/replica/effect-state.js';
 import type { Counter } from '../../groups/host/replica/system-state.js';
 import { compare } from '../../groups/member/composing/forks.js';
 import { SendsReader } from '../backup/fitting.js';
@@ -78,7 +78,7 @@ export class Targets {
 
 /** The number up to which the target has the log's own sends, and not those of a lost history (rule M10). */
 function takenOf(log: SendLog, { last, spans }: Counter, target: string): number {
-  const link = new RelayLink(log.confirmed, false, 0);
+  const link = new SendProgress(log.confirmed, false, 0);
   while (!link.isCompared) {
     link.confirmed = compare(log, link, last, spans);
     if (link.displaced > link.confirmed) throw inDoubt(target);

@@ -122,15 +122,15 @@ export class Readings {
   }
 
   #readMember(member: LocalMember, name: string): void {
-    const { host, group, outbox, mailbox, replica } = member;
+    const { host, group, multicasts, mailbox, replica } = member;
     const attributes = attributesOf(host, name);
     const { core } = host.incarnation;
     const { unstableBytes, behind } = core ? holding(coreOf(core, group), group) : { unstableBytes: 0, behind: 0 };
     this.#put(attributes, {
       members: replica.view?.members.length ?? 0,
       behind,
-      queueLength: outbox.last - outbox.accepted,
-      queueSize: queuedBytes(outbox),
+      queueLength: multicasts.last - multicasts.accepted,
+      queueSize: queuedBytes(multicasts),
       mailbox: mailbox.length,
       unstable: unstableBytes,
     });

@@ -11,7 +11,7 @@ import type { Host } from '../../groups/host/host.js';
 import type { LocalMember } from '../../groups/host/local-member.js';
 import type { Meter } from '../../groups/host/node-parts/observers.js';
 import { foldedAt } from '../../groups/host/shards/shard-owners.js';
-import type { Outbox } from '../../groups/queues/receipts.js';
+import type { OwnMulticasts } from '../../groups/queues/receipts.js';
 import { metrics, type Attributes, type Metric } from './metrics.js';
 import { allShardsOf } from '../../../lib/shard-names.js';
 
@@ -24,7 +24,7 @@ export interface Observe {
 
 /** A multicast that is followed. */
 interface Sample {
-  readonly outbox: Outbox;
+  readonly multicasts: OwnMulticasts;
   readonly message: number;
   /** The time of the call, in milliseconds of the monotonic clock. */
   readonly at: number;
@@ -57,7 +57,7 @@ export class Tally implements Meter<LocalMember> {
         const { from, message, count } = item;
         counted.counts.deliveries += count;
         this.#observe(metrics.batch, count, counted);
-        if (from.id === member.outbox.node) this.#end(member, metrics.delivery, message, message + count - 1);
+        if (from.id === member.multicasts.node) this.#end(member, metrics.delivery, message, message + count - 1);
       } else if (item.kind === 'view') counted.counts.viewChanges += 1;
       else if (item.kind === 'progress') this.#end(member, metrics.stability, 0, item.stable);
       else if (item.kind === 'failed') this.#samples.delete(member);
@@ -68,13 +68,13 @@ export class Tally implements Meter<LocalMember> {
     this.#of(member).counts.multicasts += 1;
     if (this.#sampleOf(member)?.open.size) return;
     const open = new Set([metrics.delivery, metrics.stability]);
-    this.#samples.set(member, { outbox: member.outbox, message, at: this.host.runtime.now(), open });
+    this.#samples.set(member, { multicasts: member.multicasts, message, at: this.host.runtime.now(), open });
   }
 
   /** A sample from an earlier incarnation of the node does not count: it will never end. */
   #sampleOf(member: LocalMember): Sample | undefined {
     const sample = this.#samples.get(member);
-    return sample?.outbox === member.outbox ? sample : undefined;
+    return sample?.multicasts === member.multicasts ? sample : undefined;
   }
 
   /** Ends a duration of the sample, if that is among these messages. */

@@ -74,7 +74,7 @@ function sourceOf(sharding: Sharding, { slots, name }: PlacementState, first: nu
   const isGivenUp = phase === 'given-up';
   // a backup must not get the child without the parent's split
   if (parting?.first === first)
-    return host.members.sendHolds.on(settings) ? undefined : { parting, version, isGivenUp };
+    return host.members.relayPauses.on(settings) ? undefined : { parting, version, isGivenUp };
   if (isGivenUp && !parent?.holders.includes(host.incarnation.id)) return empty;
   if (parent) return before.member ? undefined : 'none';
   return slots[before.number]?.recorded && !slots[before.number]?.overreaches ? empty : undefined;

@@ -1,7 +1,7 @@
 /** Shows `explain`, the metrics and operators the messages that a layer keeps in a group of shards. */
 import { encodeValue } from '../../storage/codec/values.js';
 import { outside } from '../../groups/host/nact/nact-internals.js';
-import type { Failure, LayerBacklog } from '../../groups/host/node-parts/shard-route.js';
+import type { FailedEntry, LayerBacklog } from '../../groups/host/node-parts/shard-route.js';
 import { flush } from '../../groups/api/members.js';
 import { ask } from '../../groups/messages/asking.js';
 import { keyedRef } from '../../groups/messages/references.js';
@@ -29,7 +29,7 @@ export function backlogOf({ host, settings, shards }: Sharding, head: LocalShard
   const state = member?.replica.state as ShardState | undefined;
   if (!monitor || !member || state?.shared === undefined) return undefined;
   const parts = partsOf(state);
-  const failureAt = (offset: number, kept: KeptMessage): Failure =>
+  const failureAt = (offset: number, kept: KeptMessage): FailedEntry =>
     failureOf(member, monitor, shards[head.number + offset] as LocalShard, kept);
   return {
     pending() {
@@ -86,7 +86,7 @@ function failureOf(
   monitor: LayerMonitor,
   { number, group }: LocalShard,
   kept: KeptMessage,
-): Failure {
+): FailedEntry {
   const { host } = member;
   const { id, key, name, at, why = '', message } = kept;
   return {

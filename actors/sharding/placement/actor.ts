@@ -19,7 +19,7 @@ import {
   type PlacementState,
   type Report,
   type Slot,
-  type Terms,
+  type SharedSettings,
   without,
 } from './state.js';
 import { absorbStrays, followRange, takeCleared } from './splits.js';
@@ -137,7 +137,7 @@ export const placementProps: ReplicatedProps<PlacementState, PlacementMessage> &
 };
 
 /** True if a host with these terms may join those that the placement has. */
-export function agrees(terms: Terms | undefined, own: Pick<Terms, 'shards' | 'isDurable'>): boolean {
+export function agrees(terms: SharedSettings | undefined, own: Pick<SharedSettings, 'shards' | 'isDurable'>): boolean {
   return terms === undefined || (terms.shards === own.shards && terms.isDurable === own.isDurable);
 }
 

@@ -7,16 +7,16 @@
  * end.
  */
 import { cheapest, type Layout } from './layout.js';
-import { incomingOf, type Slot, type Terms } from './state.js';
+import { incomingOf, type Slot, type SharedSettings } from './state.js';
 
 /** A replica that could move. */
-interface Replica {
+interface MovableReplica {
   readonly slot: Slot;
   readonly from: string;
 }
 
 /** Begins as many moves as the limit allows. True if none is under way, and none would help. */
-export function balance(layout: Layout, slots: readonly Slot[], { moves }: Terms): boolean {
+export function balance(layout: Layout, slots: readonly Slot[], { moves }: SharedSettings): boolean {
   const held = slots.filter(({ holders }) => holders.length > 0);
   const replicas = held.filter(isStill).flatMap((slot) => slot.staying.map((from) => ({ slot, from })));
   const byNode = Map.groupBy(replicas, ({ from }) => from);
@@ -47,14 +47,14 @@ function isStill(slot: Slot): boolean {
 }
 
 /** How a move would change the crowding of its shard; Infinity if the replica cannot move there now. */
-function changeOf(layout: Layout, { slot, from }: Replica, to: string): number {
+function changeOf(layout: Layout, { slot, from }: MovableReplica, to: string): number {
   const { staying, outgoing, stuck } = slot;
   if (outgoing.length > 0 || staying.includes(to) || stuck.includes(to)) return Infinity;
   return layout.crowding(to, staying) - layout.crowding(to, [from]) - layout.crowding(from, staying);
 }
 
 /** The replica whose move to this node would spread its shard best. */
-function toSpread(layout: Layout, crowded: readonly Replica[], to: string): Replica | undefined {
+function toSpread(layout: Layout, crowded: readonly MovableReplica[], to: string): MovableReplica | undefined {
   return cheapest(
     crowded.filter((replica) => changeOf(layout, replica, to) < 0),
     (replica) => [changeOf(layout, replica, to), -layout.load(replica.from), layout.giving(replica.from)],
@@ -65,9 +65,9 @@ function toSpread(layout: Layout, crowded: readonly Replica[], to: string): Repl
 function toEven(
   layout: Layout,
   sources: readonly string[],
-  byNode: ReadonlyMap<string, readonly Replica[]>,
+  byNode: ReadonlyMap<string, readonly MovableReplica[]>,
   to: string,
-): Replica | undefined {
+): MovableReplica | undefined {
   for (const from of sources) {
     const gap = layout.rank(to) < layout.rank(from) ? 1 : 2;
     if (layout.load(from) < layout.load(to) + gap) return undefined;

@@ -6,7 +6,7 @@
  */
 import { balance } from './balancing.js';
 import { cheapest, Layout } from './layout.js';
-import { incomingOf, isAssigned, isLost, type PlacementState, type Slot, type Terms } from './state.js';
+import { incomingOf, isAssigned, isLost, type PlacementState, type Slot, type SharedSettings } from './state.js';
 import { awaitsMembers, hasGathered, startChild } from './splits.js';
 import { groupsIn } from './table.js';
 import { isVacant, vacate } from './vacancies.js';
@@ -56,7 +56,7 @@ function start(layout: Layout, slot: Slot, shard: number, wanted: number): void 
 }
 
 /** Takes the members out that a shard does not need. */
-function trim(layout: Layout, slot: Slot, { replicas }: Terms): void {
+function trim(layout: Layout, slot: Slot, { replicas }: SharedSettings): void {
   for (const node of slot.stuck) layout.assign(slot, node, 'none');
   while (slot.staying.length > replicas) {
     const node = cheapest(slot.staying, (each) => [
@@ -79,7 +79,7 @@ function trim(layout: Layout, slot: Slot, { replicas }: Terms): void {
  * Assigns one more node to a shard with too few. A node at its limit of transfers may be broken, so the shard waits for
  * one only if that spreads the replicas better.
  */
-function repair(layout: Layout, slot: Slot, shard: number, { moves, replicas }: Terms): void {
+function repair(layout: Layout, slot: Slot, shard: number, { moves, replicas }: SharedSettings): void {
   const hasData = (each: string): boolean => slot.holders.includes(each) || layout.host(each).logs.includes(shard);
   const hosts = isVacant(slot, replicas) ? layout.active.filter(hasData) : layout.active;
   const node = cheapest(

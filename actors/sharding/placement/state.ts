@@ -7,7 +7,7 @@ import type { History, Recorded } from '../history.js';
 import type { BusyKey, BusyReport } from './busy-keys.js';
 
 /** The settings that all hosts share. The first host sets `shards` and `isDurable`, and the latest sets the rest. */
-export interface Terms {
+export interface SharedSettings {
   readonly shards: number;
   readonly isDurable: boolean;
   readonly replicas: number;
@@ -69,7 +69,7 @@ export interface Sighting extends IdleLogs {
 /** The state of the placement. */
 export interface PlacementState {
   /** Undefined until the first host has reported. */
-  terms: Terms | undefined;
+  terms: SharedSettings | undefined;
   /** Oldest first. */
   readonly hosts: Map<string, ShardHost>;
   /** By shard. */
@@ -103,7 +103,7 @@ export interface Report {
   readonly node: string;
   /** Only in a host's first report. `begun` are the shards that the domain has on record as durable groups. */
   readonly hello?: {
-    terms: Terms;
+    terms: SharedSettings;
     zone: string;
     machine: string;
     begun: readonly number[];

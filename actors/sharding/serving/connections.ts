@@ -260,8 +260,8 @@ export class Connections {
     const peer = this.#peers.get(node);
     if (!peer || this.#self !== host.incarnation.id) return;
     // a backup must not get a commit without the commit of another shard that it has awaited
-    const hold = host.members.sendHolds.on(settings);
-    if (hold) return void hold.set(peer, () => host.loop.beforeSend(() => this.#flush(node)));
+    const pause = host.members.relayPauses.on(settings);
+    if (pause) return void pause.set(peer, () => host.loop.beforeSend(() => this.#flush(node)));
     const { frames } = peer;
     if (node === this.#self) return frames.splice(0).forEach((frame) => this.receive(node, frame));
     while (frames[0] && postToLayer(host, node, settings.name, frames[0])) frames.shift();

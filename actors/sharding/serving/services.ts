@@ -100,7 +100,7 @@ export class Services implements LayerPort {
   }
 
   whenNotHeld(then: () => void): void {
-    const waiting = this.sharding.host.members.sendHolds.on(this.sharding.settings);
+    const waiting = this.sharding.host.members.relayPauses.on(this.sharding.settings);
     if (waiting) waiting.set(then, () => this.whenNotHeld(then));
     else then();
   }

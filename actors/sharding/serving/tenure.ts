@@ -127,11 +127,11 @@ export class Tenure extends Service {
    * proves that. Without one, it takes a lease or a round trip.
    */
   #prove(commits: number): Promise<unknown> {
-    const { outbox, isDurable } = this.member;
+    const { multicasts, isDurable } = this.member;
     const unsent = this.#unsent;
     for (let each = unsent.shift(); each; each = this.#hasRoom ? unsent.shift() : undefined) this.#send(each);
     if (this.signal.aborted) return Promise.resolve();
-    const receipt = this.#fresh > 0 ? receiptFor(outbox, this.#fresh) : undefined;
+    const receipt = this.#fresh > 0 ? receiptFor(multicasts, this.#fresh) : undefined;
     this.#fresh = 0;
     const proof = receipt?.[isDurable ? 'durable' : 'delivered'] ?? this.readSafely(() => undefined);
     return this.#commits - unsent.length >= commits ? proof : proof.then(() => this.#prove(commits));
@@ -139,11 +139,11 @@ export class Tenure extends Service {
 
   /** Requests may take half of the member's queue. A quarter stays free. */
   get #hasRoom(): boolean {
-    const { outbox, host } = this.member;
+    const { multicasts, host } = this.member;
     const { queueLengthMax } = this.member.props;
     return (
-      4 * (outbox.last - outbox.accepted) < 3 * queueLengthMax &&
-      4 * queuedBytes(outbox) < 3 * host.options.queueBytesMax
+      4 * (multicasts.last - multicasts.accepted) < 3 * queueLengthMax &&
+      4 * queuedBytes(multicasts) < 3 * host.options.queueBytesMax
     );
   }
 

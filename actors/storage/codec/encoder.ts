@@ -11,7 +11,7 @@ import { depthMax, itemsMax } from '../../../lib/limits.js';
 import { copyOf } from './pool.js';
 import { datePrototype, homePrototype, lostKeys } from './realms.js';
 import { unsendable } from './unsendable.js';
-import { Marker, Tag, arrayTags, extraKeys, longBytes, recordTag, type RefCodec } from './wire-format.js';
+import { FirstByte, Tag, arrayTags, extraKeys, longBytes, recordTag, type RefCodec } from './wire-format.js';
 
 /** A group's table of structures, as the encoder sees it: see structures.ts. */
 export interface Structures {
@@ -76,7 +76,7 @@ class Encoder {
     this.#refs = refs;
     this.#structures = structures;
     // this prefix becomes a part of the result at the first record
-    if (structures) this.#prefix(Marker.records, structures.epoch);
+    if (structures) this.#prefix(FirstByte.records, structures.epoch);
     this.#start = this.#at;
     this.#value(value, 0);
     return copyOf(this.#plain, this.#start, this.#at);
@@ -256,7 +256,7 @@ class Encoder {
     } else {
       // the whole value is a record, which has a shorter prefix
       this.#at = 0;
-      this.#prefix(Marker.record, structures.epoch);
+      this.#prefix(FirstByte.record, structures.epoch);
       this.#varint(id);
     }
     return true;

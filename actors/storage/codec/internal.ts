@@ -6,7 +6,7 @@
  * byte. If the bytes of a user's own codec begin with it, they are sent behind a marker and a kind that say so.
  */
 import { withFirst } from './pool.js';
-import { Marker } from './wire-format.js';
+import { FirstByte } from './wire-format.js';
 
 /** Proposes a structure: see structures.ts. */
 export const kindStructure = 1;
@@ -44,12 +44,12 @@ export const kindHold = 17;
 
 /** A payload for members. */
 export function internal(kind: number, body: Uint8Array): Uint8Array {
-  return withFirst(Marker.internal, withFirst(kind, body));
+  return withFirst(FirstByte.internal, withFirst(kind, body));
 }
 
 /** The kind of a payload; 0 for a user's message. */
 export function kindOf(payload: Uint8Array): number {
-  const kind = payload[0] === Marker.internal ? payload[1] : 0;
+  const kind = payload[0] === FirstByte.internal ? payload[1] : 0;
   return kind === undefined || kind === kindMessage || kind === kindTraced ? 0 : kind;
 }
 
@@ -60,10 +60,10 @@ export function bodyOf(payload: Uint8Array): Uint8Array {
 
 /** A message from a user's own codec, marked if it could be taken for one of ours. */
 export function guarded(message: Uint8Array): Uint8Array {
-  return message[0] === Marker.internal ? internal(kindMessage, message) : message;
+  return message[0] === FirstByte.internal ? internal(kindMessage, message) : message;
 }
 
 /** The message that was given to {@link guarded}. */
 export function unguarded(payload: Uint8Array): Uint8Array {
-  return payload[0] === Marker.internal ? bodyOf(payload) : payload;
+  return payload[0] === FirstByte.internal ? bodyOf(payload) : payload;
 }

@@ -13,7 +13,7 @@ import { NotDecodable } from './errors.js';
 import { decode } from './decoder.js';
 import { encode } from './encoder.js';
 import { kindBatch, kindSent } from './internal.js';
-import { Marker, noRefs } from './wire-format.js';
+import { FirstByte, noRefs } from './wire-format.js';
 
 /** The bytes of a length. */
 export const lengthBytes = 4;
@@ -153,7 +153,7 @@ export function isCount(value: unknown): value is number {
 /** The request for these entries. */
 export function packBatch(header: BatchHeader, ...entries: Uint8Array[]): Uint8Array {
   const head = packHeader(header);
-  const start = Uint8Array.of(Marker.internal, kindBatch, 0, 0, 0, 0);
+  const start = Uint8Array.of(FirstByte.internal, kindBatch, 0, 0, 0, 0);
   writeLength(start, prefixBytes, head.length);
   return concat([start, head, ...entries]);
 }
@@ -169,7 +169,7 @@ export function unpackBatch(bytes: Uint8Array): SendBatch {
 
 /** A client must not get other internal messages into a group. */
 function isSent(payload: Uint8Array): boolean {
-  return payload[0] === Marker.internal && payload[1] === kindSent;
+  return payload[0] === FirstByte.internal && payload[1] === kindSent;
 }
 
 /** Splits the bytes from `at` on into blocks that begin with their length. Throws {@link NotDecodable}. */

@@ -8,7 +8,7 @@
 import { concat } from '../../../lib/wire/bytes.js';
 import { NotDecodable } from './errors.js';
 import { kindTraced } from './internal.js';
-import { Marker } from './wire-format.js';
+import { FirstByte } from './wire-format.js';
 
 /** Trace (16 bytes), span (8), flags (1). */
 export const contextBytes = 25;
@@ -18,12 +18,12 @@ export const tracedBytes = 2 + contextBytes;
 /** A message with its trace context; without it if the message would then exceed the limit. */
 export function contextIfFits(context: Uint8Array, message: Uint8Array, bytesMax: number): Uint8Array {
   if (message.length + tracedBytes > bytesMax) return message;
-  return concat([Uint8Array.of(Marker.internal, kindTraced), context, message]);
+  return concat([Uint8Array.of(FirstByte.internal, kindTraced), context, message]);
 }
 
 /** True if a message with a trace context, well-formed or not, begins at `start`. */
 export function isTraced(bytes: Uint8Array, start: number): boolean {
-  return bytes[start] === Marker.internal && bytes[start + 1] === kindTraced;
+  return bytes[start] === FirstByte.internal && bytes[start + 1] === kindTraced;
 }
 
 /** The place in `[start, end)` where the message itself begins. Throws {@link NotDecodable} if there is none. */

@@ -18,7 +18,7 @@ import { NotDecodable } from './errors.js';
 import { notFlat, readFlat, readFlatRecord } from './flat.js';
 import { copyOf, withFirst } from './pool.js';
 import { structureOf, type StructureTable } from './structures.js';
-import { Marker, noRefs, type RefCodec } from './wire-format.js';
+import { FirstByte, noRefs, type RefCodec } from './wire-format.js';
 
 /** The codec's name in the group's settings, on which members must agree. */
 export const codecName = 'cbor-2';
@@ -34,7 +34,7 @@ export function isBytes(value: unknown): value is Uint8Array {
  * Throws {@link NotEncodable} with the path to the part that cannot be sent.
  */
 export function encodeValue(value: unknown, refs: RefCodec = noRefs): Uint8Array {
-  return isBytes(value) ? withFirst(Marker.raw, value) : encode(value, refs);
+  return isBytes(value) ? withFirst(FirstByte.raw, value) : encode(value, refs);
 }
 
 /**
@@ -43,12 +43,12 @@ export function encodeValue(value: unknown, refs: RefCodec = noRefs): Uint8Array
  * Throws {@link NotDecodable}.
  */
 export function decodeValue(bytes: Uint8Array, refs: RefCodec = noRefs): unknown {
-  return bytes[0] === Marker.raw ? copyOf(bytes, 1) : decode(bytes, refs);
+  return bytes[0] === FirstByte.raw ? copyOf(bytes, 1) : decode(bytes, refs);
 }
 
 /** Like {@link decodeValue}, for a part of the bytes. */
 export function decodePart(bytes: Uint8Array, refs: RefCodec, start: number, end: number): unknown {
-  if (start < end && bytes[start] === Marker.raw) return copyOf(bytes, start + 1, end);
+  if (start < end && bytes[start] === FirstByte.raw) return copyOf(bytes, start + 1, end);
   const flat = readFlat(bytes, start, end);
   return flat === notFlat ? decode(bytes, refs, undefined, start, end) : flat;
 }
@@ -58,7 +58,7 @@ export function decodePart(bytes: Uint8Array, refs: RefCodec, start: number, end
  * result with {@link decodeWith}.
  */
 export function encodeWith(table: StructureTable, value: unknown, refs: RefCodec): Uint8Array {
-  if (isBytes(value)) return withFirst(Marker.raw, value);
+  if (isBytes(value)) return withFirst(FirstByte.raw, value);
   return encode(value, refs, { epoch: table.epoch, idOf: (keys) => structureOf(table, keys) });
 }
 
@@ -74,11 +74,11 @@ export function decodeWith(
   end = bytes.length,
 ): unknown {
   const first = start < end ? bytes[start] : undefined;
-  if (first !== Marker.record && first !== Marker.records) return decodePart(bytes, refs, start, end);
+  if (first !== FirstByte.record && first !== FirstByte.records) return decodePart(bytes, refs, start, end);
   const cursor = { bytes, at: start + 1, end };
   const epoch = readVarint(cursor);
   if (epoch !== table.epoch) throw new NotDecodable(`structures of view ${epoch}, not of ${table.epoch}`);
-  if (first === Marker.records) return decode(bytes, refs, table.reader, cursor.at, end);
+  if (first === FirstByte.records) return decode(bytes, refs, table.reader, cursor.at, end);
   const id = readVarint(cursor);
   const keys = table.reader.structures[id];
   const flat = keys ? readFlatRecord(bytes, cursor.at, end, keys) : notFlat;

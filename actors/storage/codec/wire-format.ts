@@ -14,7 +14,7 @@
  * - A longer Buffer needs four bytes for its length anyway. In a plain object the length of its key has four bytes instead.
  *   In a list the number of items has four bytes, which applies to all long byte strings in the list. If the list also
  *   holds long Uint8Arrays, all of them arrive as Uint8Arrays.
- * - A value that is a long byte string as a whole is a Buffer if it is CBOR at all: a Uint8Array has {@link Marker.raw}.
+ * - A value that is a long byte string as a whole is a Buffer if it is CBOR at all: a Uint8Array has {@link FirstByte.raw}.
  */
 import { endianness } from 'node:os';
 import { NotDecodable } from './errors.js';
@@ -42,7 +42,7 @@ export const Tag = {
 export const longBytes = 0x1_0000;
 
 /** First bytes that CBOR reserves. They say that something other than one plain item follows. */
-export const Marker = {
+export const FirstByte = {
   /** The bytes of a Uint8Array: the cheapest form for users who send bytes. */
   raw: 0x1c,
   /** The epoch of a table of structures, a number in it, and the values of an object with these keys. */

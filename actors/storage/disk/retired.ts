@@ -1,5 +1,5 @@
 /**
- * The shared logs of a folder that take no more records: the node's own after a checkpoint, and those of dead nodes.
+ * The shared logs of a folder that take no more records: the node's own after a rotation, and those of dead nodes.
  *
  * Invariant: a shared log stays while a log anywhere in the directory may need it. A detached head is no proof against
  * that, as it may be only in the page cache. The log must be gone or renamed, or this node must have synced it.

@@ -1,6 +1,6 @@
 /**
  * The shared log of a folder: one fsync for all groups that are busy at once (rule P14). Each log still writes its own
- * file, but syncs a copy of its new records here. It is then *attached*. A checkpoint detaches all logs, which sync
+ * file, but syncs a copy of its new records here. It is then *attached*. A rotation detaches all logs, which sync
  * their own files, and removes the shared one. For what a crash leaves, see redo.ts and retired.ts.
  */
 import { join } from 'node:path';
@@ -16,8 +16,8 @@ import { Retired } from './retired.js';
 const logsMin = 3;
 /** A log is attached after so many syncs beside others: attaching and detaching cost it three. */
 const crowdedSyncsMin = 8;
-/** A checkpoint comes after so many bytes, or after this time without any. */
-const checkpointAfter = { bytes: 32 * 1024 * 1024, millis: 1000 };
+/** A rotation comes after so many bytes, or after this time without any. */
+const rotateAfter = { bytes: 32 * 1024 * 1024, millis: 1000 };
 /** The time between two tries to remove a file doubles within these limits. What was read is kept for `memory`. */
 const sweepMillis = { min: 1000, max: 600_000, memory: 10_000 };
 
@@ -78,13 +78,13 @@ export class SharedLog implements SyncSharing {
     this.#watch(undefined);
   }
 
-  /** Begins a checkpoint once the file is idle. Without a writer, that clears up after a failure. */
+  /** Begins a rotation once the file is idle. Without a writer, that clears up after a failure. */
   #watch(writer: LogWriter | undefined, bytes = this.#bytes): void {
-    this.node?.after(checkpointAfter.millis, () => {
+    this.node?.after(rotateAfter.millis, () => {
       if (this.#writer !== writer) return;
       if (this.#bytes > bytes) return this.#watch(writer);
       this.#crowdedSyncs = new WeakMap();
-      void this.#checkpoint();
+      void this.#rotate();
     });
   }
 
@@ -95,7 +95,7 @@ export class SharedLog implements SyncSharing {
     this.#bytes += head.length + records.length;
     let isSynced = true;
     await writer.sync().catch(() => (isSynced = false));
-    if (this.#writer === writer && (!isSynced || this.#bytes >= checkpointAfter.bytes)) void this.#checkpoint();
+    if (this.#writer === writer && (!isSynced || this.#bytes >= rotateAfter.bytes)) void this.#rotate();
     return isSynced;
   }
 
@@ -104,7 +104,7 @@ export class SharedLog implements SyncSharing {
     if (!this.#attached.delete(log) || !hasFailed) return;
     this.#failed.add(log.key);
     // the log's next writer may put other records at the offsets of the last copy
-    if (this.#writer) void this.#checkpoint();
+    if (this.#writer) void this.#rotate();
   }
 
   async tailOf(path: string, key: string): Promise<SharedTail | undefined> {
@@ -131,7 +131,7 @@ export class SharedLog implements SyncSharing {
   }
 
   /** Detaches all logs and retires the file. Never rejects. */
-  #checkpoint(): Promise<void> {
+  #rotate(): Promise<void> {
     this.#writer = undefined;
     return this.#queue.enqueue(async () => {
       if (!this.#isInUse) return;
@@ -147,7 +147,7 @@ export class SharedLog implements SyncSharing {
   /** Once all writers are closed: leaves each log of the folder whole in its own file. Never rejects. */
   async close(): Promise<void> {
     this.node = undefined;
-    await this.#checkpoint();
+    await this.#rotate();
     await this.#retired.sweep();
     await this.#retired.redoAll().catch(() => undefined);
     await this.#retired.sweep();

@@ -11,7 +11,7 @@ import {
   type JobMessage,
   type JobNotice,
   type JobRecord,
-  type JobTurn,
+  type QueueMachineContext,
   newJob,
   type QueueSettings,
   type Stage,
@@ -246,7 +246,7 @@ export class JobTable {
   }
 
   /** Like {@link loosen}, and tells the worker of the job to stop, if it has one. */
-  abort(job: JobRecord, why: 'cancelled' | 'removed' | 'taken', turn: JobTurn): void {
+  abort(job: JobRecord, why: 'cancelled' | 'removed' | 'taken', turn: QueueMachineContext): void {
     const worker = this.workers.get(job.worker);
     const ticket = this.extras.running.get(job.id)?.ticket ?? 0;
     if (worker) turn.notify(worker.session, ['abort', worker.number, ticket, job.id, why]);
@@ -254,7 +254,7 @@ export class JobTable {
   }
 
   /** Begins the next attempt. */
-  start(job: JobRecord, worker: WorkerRecord, turn: JobTurn): void {
+  start(job: JobRecord, worker: WorkerRecord, turn: QueueMachineContext): void {
     const { id, data, addedAt } = job;
     const ticket = (worker.served = ++this.count);
     this.loosen(job);
@@ -279,7 +279,7 @@ export class JobTable {
   }
 
   /** Schedules a retry after a throw, or fails the job. `failures` already includes that throw. */
-  retryOrFail(loose: JobRecord, outcome: Packed, details: Packed, turn: JobTurn): void {
+  retryOrFail(loose: JobRecord, outcome: Packed, details: Packed, turn: QueueMachineContext): void {
     if (loose.failures >= loose.attempts) return this.finish(loose, 'failed', outcome, details, turn);
     const most = Math.max(backoffMax, loose.backoff);
     loose.dueAt = turn.time + backoff(loose.backoff, most, Math.min(loose.failures - 1, 32));
@@ -287,7 +287,13 @@ export class JobTable {
     this.#stageIndex.put(loose, 'delayed');
   }
 
-  finish(loose: JobRecord, stage: 'done' | 'failed', outcome: Packed, details: Packed, turn: JobTurn): void {
+  finish(
+    loose: JobRecord,
+    stage: 'done' | 'failed',
+    outcome: Packed,
+    details: Packed,
+    turn: QueueMachineContext,
+  ): void {
     this.#conclude(loose, stage === 'done' ? 'completed' : 'failed', outcome, details, turn);
     loose.number = ++this.count;
     this.#stageIndex.put(loose, stage);
@@ -306,7 +312,7 @@ export class JobTable {
   }
 
   /** Forgets a job, and tells those who run it or wait for it. */
-  remove(job: JobRecord, turn: JobTurn): void {
+  remove(job: JobRecord, turn: QueueMachineContext): void {
     const { id } = job;
     this.abort(job, 'removed', turn);
     for (const session of job.watchers) turn.notify(session, ['over', id, 'removed', 'it was removed']);
@@ -317,11 +323,17 @@ export class JobTable {
   }
 
   /** Tells all listeners. */
-  announce(kind: Event[1], { id, attempt }: JobRecord, value: Packed, details: Packed, turn: JobTurn): void {
+  announce(
+    kind: Event[1],
+    { id, attempt }: JobRecord,
+    value: Packed,
+    details: Packed,
+    turn: QueueMachineContext,
+  ): void {
     for (const session of this.extras.listeners) turn.notify(session, ['event', kind, id, attempt, value, details]);
   }
 
-  #conclude(loose: JobRecord, kind: Event[1], outcome: Packed, details: Packed, turn: JobTurn): void {
+  #conclude(loose: JobRecord, kind: Event[1], outcome: Packed, details: Packed, turn: QueueMachineContext): void {
     loose.outcome = outcome;
     this.extras.suspicions.delete(loose.id);
     setDetails(this.extras, loose.id, details);

@@ -5,7 +5,14 @@
  */
 import type { CrashSuspicion, JobExtras, JobTable } from './backlog.js';
 import { isGuilty, processesOf } from './quarantine.js';
-import { cancelled, type AttemptId, type End, type JobOp, type JobRecord, type JobTurn } from './records.js';
+import {
+  cancelled,
+  type AttemptId,
+  type End,
+  type JobOp,
+  type JobRecord,
+  type QueueMachineContext,
+} from './records.js';
 
 type BackOp = Extract<JobOp, { 0: 'back' }>;
 type LostAttempt = CrashSuspicion['lost'][number];
@@ -61,7 +68,7 @@ export function timeLosses(queue: JobTable, { suspicions }: JobExtras, time: num
 }
 
 /** Applies the report of an attempt that the group has taken back. A result counts if the job has no other. */
-export function endLate(queue: JobTable, extras: JobExtras, op: End, turn: JobTurn): void {
+export function endLate(queue: JobTable, extras: JobExtras, op: End, turn: QueueMachineContext): void {
   const [, id, how, outcome, ticket = 0, addedAt = 0, details = ''] = op;
   const job = jobOf(queue, [id, ticket, addedAt]);
   if (!job) return;
@@ -85,7 +92,13 @@ export function endLate(queue: JobTable, extras: JobExtras, op: End, turn: JobTu
  * runs. Of two attempts at a job the earlier one goes on: otherwise a job that stalls one worker after the other would
  * never end. Returns the tickets of the attempts that go on.
  */
-export function comeBack(queue: JobTable, extras: JobExtras, op: BackOp, session: string, turn: JobTurn): number[] {
+export function comeBack(
+  queue: JobTable,
+  extras: JobExtras,
+  op: BackOp,
+  session: string,
+  turn: QueueMachineContext,
+): number[] {
   const [, number, former, claims] = op;
   const keys = former.map((each) => `${each}/${number}`);
   for (const id of [...extras.suspicions.keys()]) {

@@ -4,7 +4,7 @@
  * a suspect has run twice as long as before its crash, its process gets other jobs again.
  */
 import type { CrashSuspicion, JobTable } from './backlog.js';
-import type { JobRecord, JobTurn, WorkerRecord } from './records.js';
+import type { JobRecord, QueueMachineContext, WorkerRecord } from './records.js';
 
 /** A suspect waits so long for a process without other jobs, in milliseconds. Those may be waiting for the suspect. */
 const patienceMillis = 30_000;
@@ -38,12 +38,12 @@ export function isGuilty({ bounds, extras }: JobTable, { id, crashes }: JobRecor
 }
 
 /** Fails a job that has lost too many processes. */
-export function convict(queue: JobTable, loose: JobRecord, turn: JobTurn): void {
+export function convict(queue: JobTable, loose: JobRecord, turn: QueueMachineContext): void {
   queue.finish(loose, 'failed', `its process was lost ${loose.crashes} times, which is maxCrashes`, '', turn);
 }
 
 /** Starts the suspects that can begin, and drains processes for those that cannot. */
-export function runSuspects(queue: JobTable, turn: JobTurn): Readonly<typeof noQuarantine> {
+export function runSuspects(queue: JobTable, turn: QueueMachineContext): Readonly<typeof noQuarantine> {
   const { extras } = queue;
   if (extras.suspicions.size === 0) return noQuarantine;
   const { time } = turn;

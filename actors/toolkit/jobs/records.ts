@@ -1,7 +1,7 @@
 /** The records, operations and notices of a job queue's state machine. */
 import { place } from '../../../lib/heap.js';
 import type { Packed } from '../../storage/codec/packed.js';
-import type { Turn } from '../link/machine.js';
+import type { MachineContext } from '../link/machine.js';
 import { checkCount, checkMillis, invalid } from '../../groups/errors/checks.js';
 import type { JobTerms, SendJobOptions } from './types.js';
 
@@ -187,7 +187,7 @@ export type JobNotice =
   | readonly ['over', id: string, how: 'done' | 'failed' | 'removed' | 'unknown', outcome: Packed, details?: Packed];
 
 /** The context in which a queue applies a message or a view. */
-export type JobTurn = Turn<JobNotice>;
+export type QueueMachineContext = MachineContext<JobNotice>;
 
 /** A job as a query returns it. */
 export interface Described extends JobMessage {

@@ -4,7 +4,14 @@
  */
 import type { JobExtras, JobTable } from './backlog.js';
 import { processesOf } from './quarantine.js';
-import { type JobOp, type JobTurn, type Schedule, scheduleMark, type QueueSettings, type Timing } from './records.js';
+import {
+  type JobOp,
+  type QueueMachineContext,
+  type Schedule,
+  scheduleMark,
+  type QueueSettings,
+  type Timing,
+} from './records.js';
 
 /** The schedules of a queue, by name. */
 export function schedulesIn(settings: Partial<QueueSettings>): [name: string, schedule: Schedule | undefined][] {
@@ -28,7 +35,12 @@ export function followSchedules(queue: JobTable, { plans }: JobExtras, before: P
 }
 
 /** Asks these sessions for the ticks that are not known. */
-export function askForTicks(queue: JobTable, { plans }: JobExtras, sessions: Iterable<string>, turn: JobTurn): void {
+export function askForTicks(
+  queue: JobTable,
+  { plans }: JobExtras,
+  sessions: Iterable<string>,
+  turn: QueueMachineContext,
+): void {
   const asked = new Set(sessions);
   for (const [name, { last, next }] of plans) if (!next) ask(queue, name, last, asked, turn);
 }
@@ -42,7 +54,7 @@ export function takeTick(queue: JobTable, { plans }: JobExtras, op: JobOp & { 0:
 }
 
 /** Adds the jobs of the ticks that are due. Returns when the next one is. A full queue misses the tick. */
-export function addTicks(queue: JobTable, { plans }: JobExtras, turn: JobTurn): number {
+export function addTicks(queue: JobTable, { plans }: JobExtras, turn: QueueMachineContext): number {
   let due = Infinity;
   for (const [name, { next, isHeld }] of plans) {
     if (!next || isHeld) continue;
@@ -63,7 +75,13 @@ export function idOfTick(name: string, tick: number): string {
   return `${name}@${new Date(tick).toISOString()}`;
 }
 
-function ask({ bounds }: JobTable, name: string, last: number, sessions: Iterable<string>, turn: JobTurn): void {
+function ask(
+  { bounds }: JobTable,
+  name: string,
+  last: number,
+  sessions: Iterable<string>,
+  turn: QueueMachineContext,
+): void {
   const { every, cron, timeZone } = bounds[`${scheduleMark}${name}`] as Schedule;
   for (const session of sessions) turn.notify(session, ['plan', name, last, { every, cron, timeZone }]);
 }

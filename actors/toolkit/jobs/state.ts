@@ -11,7 +11,7 @@ import {
   type JobNotice,
   type JobOp,
   type JobRecord,
-  type JobTurn,
+  type QueueMachineContext,
   type Query,
   type QueueSettings,
   rowOf,
@@ -40,7 +40,7 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
     return open.length === 0 ? undefined : new Map(open.map(([id, { data }]) => [id, unpack(codec, data)]));
   }
 
-  apply(op: JobOp, session: string, turn: JobTurn): unknown {
+  apply(op: JobOp, session: string, turn: QueueMachineContext): unknown {
     const { extras } = this;
     switch (op[0]) {
       case 'add':
@@ -81,7 +81,7 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
     }
   }
 
-  takeSent([, data, options = {}]: SentJob, { time }: JobTurn): void {
+  takeSent([, data, options = {}]: SentJob, { time }: QueueMachineContext): void {
     const terms = termsOf(options, termsOf(this.bounds));
     this.add(['add', options.id ?? this.#newId(time), data, ...terms], [], time, true);
   }
@@ -103,7 +103,7 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
     return first.filter((job, at) => fits(job) || at === 0);
   }
 
-  advance(turn: JobTurn): void {
+  advance(turn: QueueMachineContext): void {
     const { extras } = this;
     const { delayed, waiting } = this.stageIndex;
     const { isPaused } = this.bounds;
@@ -128,7 +128,7 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
     return due === Infinity ? undefined : due;
   }
 
-  drop(sessions: ReadonlySet<string>, turn: JobTurn): void {
+  drop(sessions: ReadonlySet<string>, turn: QueueMachineContext): void {
     takeBack(this, this.extras, sessions, turn.time);
     for (const session of sessions) this.extras.listeners.delete(session);
     for (const { key, session } of this.workers.values()) if (sessions.has(session)) this.workers.delete(key);
@@ -177,7 +177,7 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
     return `sent.${time}.${this.count}`;
   }
 
-  #pause(isPaused: boolean, turn: JobTurn): true {
+  #pause(isPaused: boolean, turn: QueueMachineContext): true {
     this.bounds = { ...this.bounds, isPaused };
     // the workers hand back the jobs that they have not begun
     for (const worker of this.workers.values()) turn.notify(worker.session, ['paused', worker.number]);
@@ -195,7 +195,7 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
   }
 
   /** Nobody reads the result. But a client's results are replicated state, so a replay must give the same. */
-  #set(settings: Partial<QueueSettings>, session: string, turn: JobTurn): true {
+  #set(settings: Partial<QueueSettings>, session: string, turn: QueueMachineContext): true {
     const before = this.bounds;
     this.bounds = { ...before, ...settings };
     followSchedules(this, this.extras, before);
@@ -203,14 +203,14 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
     return true;
   }
 
-  #watch(id: string, session: string, turn: JobTurn): void {
+  #watch(id: string, session: string, turn: QueueMachineContext): void {
     const job = this.jobs.get(id);
     if (!job) turn.notify(session, ['over', id, 'unknown', 'the queue never had it, or does not keep it any more']);
     else if (job.stage === 'done' || job.stage === 'failed') turn.notify(session, this.over(job));
     else if (!job.watchers.includes(session)) job.watchers = [...job.watchers, session];
   }
 
-  #end(op: End, session: string, turn: JobTurn): void {
+  #end(op: End, session: string, turn: QueueMachineContext): void {
     const [kind, id, how, outcome, ticket, , details = ''] = op;
     const { extras } = this;
     const job = this.jobs.get(id);
@@ -228,14 +228,14 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
     else this.finish(job, 'failed', outcome, details, turn);
   }
 
-  #progress([, id, ticket, progress]: JobOp & { 0: 'progress' }, extras: JobExtras, turn: JobTurn): void {
+  #progress([, id, ticket, progress]: JobOp & { 0: 'progress' }, extras: JobExtras, turn: QueueMachineContext): void {
     const running = extras.running.get(id);
     if (running?.ticket !== ticket) return;
     extras.running.set(id, { ...running, progress });
     this.announce('progress', this.jobs.get(id) as JobRecord, progress, '', turn);
   }
 
-  #cancel(id: string, turn: JobTurn): boolean {
+  #cancel(id: string, turn: QueueMachineContext): boolean {
     const job = this.jobs.get(id);
     if (!job || job.stage === 'done' || job.stage === 'failed') return false;
     this.abort(job, 'cancelled', turn);
@@ -243,13 +243,13 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
     return true;
   }
 
-  #remove(id: string, turn: JobTurn): boolean {
+  #remove(id: string, turn: QueueMachineContext): boolean {
     const job = this.jobs.get(id);
     if (job) this.remove(job, turn);
     return job !== undefined;
   }
 
-  #retry(id: string, { time }: JobTurn): boolean | Full {
+  #retry(id: string, { time }: QueueMachineContext): boolean | Full {
     const job = this.jobs.get(id);
     if (job?.stage !== 'failed') return false;
     const full = this.exceeded(1, bytesOf(job));
@@ -261,7 +261,7 @@ export class JobState extends JobTable implements Machine<JobOp, JobNotice> {
     return true;
   }
 
-  #work(session: string, number: number, concurrency: number, turn: JobTurn): void {
+  #work(session: string, number: number, concurrency: number, turn: QueueMachineContext): void {
     const worker = this.employ(session, number);
     worker.concurrency = concurrency;
     this.retire(worker);

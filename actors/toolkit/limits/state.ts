@@ -1,7 +1,15 @@
 /** The replicated state of all rate limits: a counter for each key whose window is open. */
 import type { SummaryTable } from '../../groups/api/index.js';
 import { Heap, place } from '../../../lib/heap.js';
-import { dueMax, type Full, type Machine, rowsOf, type Saved, skewMillisMax, type Turn } from '../link/machine.js';
+import {
+  dueMax,
+  type Full,
+  type Machine,
+  rowsOf,
+  type Saved,
+  skewMillisMax,
+  type MachineContext,
+} from '../link/machine.js';
 
 /** A take brings its own terms, so replicas agree even if processes were given different options. */
 export type Take = readonly [
@@ -40,7 +48,7 @@ interface Counter {
 
 type CounterRow = readonly [name: string, key: string, used: number, resetAt: number, number: number, window?: number];
 
-type LimitMoment = Pick<Turn<never>, 'time'>;
+type LimitMoment = Pick<MachineContext<never>, 'time'>;
 
 /** Counters that have ended are only garbage, so an idle group sweeps them this much later, in milliseconds. */
 const sweepMillis = 1000;

@@ -13,7 +13,7 @@ export type Operation = readonly [kind: string, ...rest: unknown[]];
 export type SentMessage = readonly [kind: 'sent', ...rest: unknown[]];
 
 /** The context of a machine while it applies one message or view. */
-export interface Turn<Notice> {
+export interface MachineContext<Notice> {
   /** The group's agreed time. */
   readonly time: number;
   /** True for a view. Its time is that of the last message, which may be long ago. A message follows each view. */
@@ -27,19 +27,19 @@ export interface Turn<Notice> {
 /** The replicated state of a tool. Public fields are equal at all replicas; private ones are indexes. */
 export interface Machine<Op extends Operation = Operation, Notice = unknown> {
   /** Applies an operation, and returns its result, which must not change afterwards. Do not keep `op` itself. */
-  apply(op: Op, session: string, turn: Turn<Notice>): unknown;
+  apply(op: Op, session: string, turn: MachineContext<Notice>): unknown;
   /** Applies a send. Its source forgets it now, so no limit may drop it. */
-  takeSent?(sent: SentMessage, turn: Turn<Notice>): void;
+  takeSent?(sent: SentMessage, turn: MachineContext<Notice>): void;
   /** False if so many further sends, of about so many bytes in all, have to wait. */
   hasRoom?(count: number, bytes: number): boolean;
   /** Does what has come due. Called after the operations of each message, and after each view. */
-  advance?(turn: Turn<Notice>): void;
+  advance?(turn: MachineContext<Notice>): void;
   /** The time at which `advance` has something to do. */
   due?(): number | undefined;
   /** Holds the work that it has now, as in a restored copy, or releases that. */
   hold?(isHeld: boolean): void;
   /** Releases what belonged to sessions that have ended. */
-  drop?(sessions: ReadonlySet<string>, turn: Turn<Notice>): void;
+  drop?(sessions: ReadonlySet<string>, turn: MachineContext<Notice>): void;
   /** True if this replica has applied an operation whose effect outlasts its session. Locks have none. */
   readonly isWritten?: boolean;
   /** True if later operations soon replace such effects: see the prop `transient`. */

@@ -9,7 +9,7 @@
  */
 import type { Ref } from 'nact';
 import type { View } from '../../groups/api/index.js';
-import { type Machine, nodeOf, type Saved, type SentMessage, type Steps, type Turn } from './machine.js';
+import { type Machine, nodeOf, type Saved, type SentMessage, type Steps, type MachineContext } from './machine.js';
 import { type EncodedOperations, forEachOperation } from './operations.js';
 
 /** The reply to a session's next operation, or a notice. */
@@ -100,7 +100,7 @@ export interface EffectSink {
 }
 
 /** Applies one message or view. */
-export class ToolReducer implements Turn<unknown> {
+export class ToolReducer implements MachineContext<unknown> {
   readonly emit: EffectSink['emit'];
   isView = false;
 

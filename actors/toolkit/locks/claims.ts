@@ -22,7 +22,7 @@ export const lockKind: ToolKind<LockState> = {
 };
 
 /** What a caller wants. The settler gets undefined if a try is refused. */
-interface Terms {
+interface ClaimOptions {
   readonly permits: number;
   readonly isTry: boolean;
   /** False if an exclusive lock goes back to the group at its release. */
@@ -32,7 +32,7 @@ interface Terms {
 }
 
 /** A claim that waits. After `forget`, the closing of its handle no longer concerns it. */
-type LockRequest = Terms & { readonly name: string; readonly forget: () => void };
+type LockRequest = ClaimOptions & { readonly name: string; readonly forget: () => void };
 
 type ClaimNotice = Exclude<LockNotice, { 0: 'holder' }>;
 
@@ -61,7 +61,7 @@ class LockClaims implements ToolListener {
   }
 
   /** Claims a handle's lock. The signal, the timeout or the closing of the handle withdraws the claim. */
-  claim(handle: Handle<LockState>, terms: Terms, options: WaitOptions): void {
+  claim(handle: Handle<LockState>, terms: ClaimOptions, options: WaitOptions): void {
     const { permits, isTry, mayKeep, mode, settler: caller } = terms;
     const name = handle.title;
     if (this.#leaving?.isFinal) return caller.reject(this.#leaving.why);

@@ -5,7 +5,7 @@
  * exclusive holder does only if its grant says so, and that grant reserves the fences of its further holds.
  */
 import type { SummaryTable } from '../../groups/api/index.js';
-import { type Machine, nameOf, nextStamp, type Saved, secondsSince, type Turn } from '../link/machine.js';
+import { type Machine, nameOf, nextStamp, type Saved, secondsSince, type MachineContext } from '../link/machine.js';
 
 /** The `permits` of a read lock. */
 export const reading = 0;
@@ -57,7 +57,7 @@ export class LockState implements Machine<LockOp, LockNotice> {
   watchers = new Map<string, Set<string>>();
   fence = 0;
 
-  apply(op: LockOp, session: string, turn: Turn<LockNotice>): string[] | undefined {
+  apply(op: LockOp, session: string, turn: MachineContext<LockNotice>): string[] | undefined {
     const name = op[1];
     switch (op[0]) {
       case 'claim': {
@@ -78,7 +78,7 @@ export class LockState implements Machine<LockOp, LockNotice> {
     }
   }
 
-  drop(sessions: ReadonlySet<string>, turn: Turn<LockNotice>): void {
+  drop(sessions: ReadonlySet<string>, turn: MachineContext<LockNotice>): void {
     for (const name of this.watchers.keys()) for (const session of sessions) this.#unwatch(name, session);
     const stays = ({ session }: LockClaim) => !sessions.has(session);
     for (const lock of this.locks.values()) {
@@ -108,7 +108,7 @@ export class LockState implements Machine<LockOp, LockNotice> {
     return [{ title: 'Locks and leaders', columns, rows: described(locks, now), total: locks.length }];
   }
 
-  #claim(name: string, claim: LockClaim, turn: Turn<LockNotice>): void {
+  #claim(name: string, claim: LockClaim, turn: MachineContext<LockNotice>): void {
     const lock: LockEntry = this.locks.get(name) ?? { name, holders: [], queue: [] };
     if (lock.holders.length === 0) this.locks.set(name, lock);
     const isFirst = lock.queue.length === 0;
@@ -122,7 +122,11 @@ export class LockState implements Machine<LockOp, LockNotice> {
     else if (keeper) turn.notify(keeper.session, ['awaited', keeper.ticket]);
   }
 
-  #busy([, name, ticket, fence, millis = 0]: LockOp & { 0: 'busy' }, session: string, turn: Turn<LockNotice>): void {
+  #busy(
+    [, name, ticket, fence, millis = 0]: LockOp & { 0: 'busy' },
+    session: string,
+    turn: MachineContext<LockNotice>,
+  ): void {
     const lock = this.locks.get(name);
     const keeper = lock && keeperOf(lock);
     if (!keeper) return this.#refuseTry(name, turn);
@@ -132,14 +136,14 @@ export class LockState implements Machine<LockOp, LockNotice> {
     this.#serve(lock, turn, keeper);
   }
 
-  #refuseTry(name: string, turn: Turn<LockNotice>): void {
+  #refuseTry(name: string, turn: MachineContext<LockNotice>): void {
     const first = this.locks.get(name)?.queue[0];
     if (!first?.isTry) return;
     turn.notify(first.session, ['refused', first.ticket]);
     this.#release(name, first.session, first.ticket, turn);
   }
 
-  #release(name: string, session: string, ticket: number, turn: Turn<LockNotice>): void {
+  #release(name: string, session: string, ticket: number, turn: MachineContext<LockNotice>): void {
     const lock = this.locks.get(name);
     if (!lock) return;
     const keeper = keeperOf(lock);
@@ -150,7 +154,7 @@ export class LockState implements Machine<LockOp, LockNotice> {
    * Takes a lock from its holders, and returns their names. A keeper could begin another hold until it hears of this, so
    * it releases the lock itself.
    */
-  #revoke(name: string, turn: Turn<LockNotice>): string[] {
+  #revoke(name: string, turn: MachineContext<LockNotice>): string[] {
     const lock = this.locks.get(name);
     if (!lock) return [];
     const holders = keeperOf(lock) ? [...lock.holders] : lock.holders.splice(0);
@@ -160,7 +164,7 @@ export class LockState implements Machine<LockOp, LockNotice> {
   }
 
   /** Grants the lock to the first claims of its queue, as far as it is free. `keeper` had it before this step. */
-  #serve(lock: LockEntry, turn: Turn<LockNotice>, keeper?: LockClaim): void {
+  #serve(lock: LockEntry, turn: MachineContext<LockNotice>, keeper?: LockClaim): void {
     if (keeper && keeper !== lock.holders[0] && lock.queue.length > 0) return this.#claimAgain(lock, turn);
     const { name, queue } = lock;
     let hasNewReaders = false;
@@ -176,7 +180,7 @@ export class LockState implements Machine<LockOp, LockNotice> {
   }
 
   /** The keeper has answered. The claims that came meanwhile fare as if the lock had never been kept. */
-  #claimAgain({ name, queue }: LockEntry, turn: Turn<LockNotice>): void {
+  #claimAgain({ name, queue }: LockEntry, turn: MachineContext<LockNotice>): void {
     const claims = queue.splice(0);
     for (const claim of claims) {
       const { isKept: _, ...plain } = claim;
@@ -184,7 +188,7 @@ export class LockState implements Machine<LockOp, LockNotice> {
     }
   }
 
-  #grant({ name, holders, queue }: LockEntry, claim: LockClaim, turn: Turn<LockNotice>): void {
+  #grant({ name, holders, queue }: LockEntry, claim: LockClaim, turn: MachineContext<LockNotice>): void {
     const { session, ticket, permits, isTry } = claim;
     const fence = nextStamp(this.fence, turn.time);
     const spare = claim.isKept && queue.length === 0 ? spareAfter(fence, turn.time) : 0;
@@ -195,7 +199,7 @@ export class LockState implements Machine<LockOp, LockNotice> {
     this.#tellWatchers(name, turn);
   }
 
-  #tellWatchers(name: string, turn: Turn<LockNotice>): void {
+  #tellWatchers(name: string, turn: MachineContext<LockNotice>): void {
     this.watchers.get(name)?.forEach((session) => turn.notify(session, ['holder', name, this.#holderOf(name)]));
   }
 
@@ -242,7 +246,7 @@ export function seemsKept({ holders, queue }: LockEntry): boolean {
   return holders[0]?.isKept === true && queue.length === 0;
 }
 
-function recall({ holders }: LockEntry, turn: Turn<LockNotice>): void {
+function recall({ holders }: LockEntry, turn: MachineContext<LockNotice>): void {
   for (const { session, ticket } of holders) turn.notify(session, ['recalled', ticket]);
 }
 

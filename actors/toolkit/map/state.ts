@@ -3,7 +3,15 @@ import type { Codec, SummaryTable } from '../../groups/api/index.js';
 import { Heap, place } from '../../../lib/heap.js';
 import { type Packed, sizeOf } from '../../storage/codec/packed.js';
 import { BoundsClaims } from '../link/bounds.js';
-import { dueMax, type Full, type Machine, nextStamp, rowsOf, type Saved, type Turn } from '../link/machine.js';
+import {
+  dueMax,
+  type Full,
+  type Machine,
+  nextStamp,
+  rowsOf,
+  type Saved,
+  type MachineContext,
+} from '../link/machine.js';
 import { type Contests, stepOut, wins } from './contests.js';
 import { agePlace, endOf, type EntryMessage, StoredEntry } from './entry.js';
 
@@ -34,7 +42,7 @@ export type KeyChange = readonly [
 ];
 
 /** The context in which a map applies a message or a view. */
-export type MapTurn = Turn<KeyChange>;
+export type MapMachineContext = MachineContext<KeyChange>;
 
 const unbounded = { maxEntries: Infinity, maxBytes: Infinity, whenFull: 'refuse' as 'refuse' | 'evict' };
 /** Decides a map's bounds. */
@@ -75,7 +83,7 @@ export class MapState implements Machine<MapOp, KeyChange> {
     return new Map([...this.entries].map(([key, entry]) => [key, entry.read(codec)]));
   }
 
-  apply(op: MapOp, session: string, turn: MapTurn): unknown {
+  apply(op: MapOp, session: string, turn: MapMachineContext): unknown {
     switch (op[0]) {
       case 'set': {
         const end = op[4] ?? endOf(op[3], turn);
@@ -122,7 +130,7 @@ export class MapState implements Machine<MapOp, KeyChange> {
     }
   }
 
-  advance(turn: MapTurn): void {
+  advance(turn: MapMachineContext): void {
     for (let count = 0; count < dueMax; count++) {
       const { first } = this.#byEnd;
       if (!first || first.expiresAt > turn.time) return;
@@ -134,7 +142,7 @@ export class MapState implements Machine<MapOp, KeyChange> {
     return this.#byEnd.first?.expiresAt;
   }
 
-  drop(sessions: ReadonlySet<string>, turn: MapTurn): void {
+  drop(sessions: ReadonlySet<string>, turn: MapMachineContext): void {
     const { contests } = this;
     for (const key of contests.keys()) for (const session of sessions) stepOut(contests, key, session, turn.time);
     this.setBounds(claims.drop(this.bounds, sessions));
@@ -171,7 +179,7 @@ export class MapState implements Machine<MapOp, KeyChange> {
   }
 
   /** The entry of a key, unless its time is up. */
-  #find(key: string, turn: MapTurn): StoredEntry | undefined {
+  #find(key: string, turn: MapMachineContext): StoredEntry | undefined {
     const entry = this.entries.get(key);
     if (!entry || entry.expiresAt === 0 || entry.expiresAt > turn.time) return entry;
     this.remove(entry, 'expired', turn);
@@ -179,14 +187,20 @@ export class MapState implements Machine<MapOp, KeyChange> {
   }
 
   /** Returns null if the entry is not a number. */
-  #increment(key: string, by: number, ttl: number, turn: MapTurn): number | Full | null {
+  #increment(key: string, by: number, ttl: number, turn: MapMachineContext): number | Full | null {
     const old = this.#find(key, turn);
     const before = old?.data ?? 0;
     if (typeof before !== 'number') return null;
     return this.#write(key, before + by, old?.expiresAt ?? endOf(ttl, turn), old, turn) ?? before + by;
   }
 
-  #write(key: string, data: Packed, end: number, old: StoredEntry | undefined, turn: MapTurn): Full | undefined {
+  #write(
+    key: string,
+    data: Packed,
+    end: number,
+    old: StoredEntry | undefined,
+    turn: MapMachineContext,
+  ): Full | undefined {
     const bytes = key.length + sizeOf(data);
     const full = this.#refusal(old ? 0 : 1, bytes - (old?.bytes ?? 0), bytes);
     if (!full) this.put(key, data, end, old, turn);
@@ -194,7 +208,7 @@ export class MapState implements Machine<MapOp, KeyChange> {
   }
 
   /** Writes all pairs or none. Their keys differ. */
-  #writeAll(pairs: Pairs, ttl: number, turn: MapTurn): Full | undefined {
+  #writeAll(pairs: Pairs, ttl: number, turn: MapMachineContext): Full | undefined {
     let [moreEntries, moreBytes, largest] = [0, 0, 0];
     for (const [key, data] of pairs) {
       const old = this.#find(key, turn);
@@ -208,7 +222,7 @@ export class MapState implements Machine<MapOp, KeyChange> {
     return full;
   }
 
-  #seed(pairs: Pairs, ttl: number, turn: MapTurn): Full | undefined {
+  #seed(pairs: Pairs, ttl: number, turn: MapMachineContext): Full | undefined {
     if (this.isSeeded) return undefined;
     const missing = pairs.filter(([key]) => !this.#find(key, turn));
     const { isWritten } = this;
@@ -228,7 +242,7 @@ export class MapState implements Machine<MapOp, KeyChange> {
     return isOver ? { option: 'maxEntries', limit: maxEntries } : undefined;
   }
 
-  protected put(key: string, data: Packed, end: number, old: StoredEntry | undefined, turn: MapTurn): void {
+  protected put(key: string, data: Packed, end: number, old: StoredEntry | undefined, turn: MapMachineContext): void {
     this.version = nextStamp(this.version, turn.time);
     if (turn.emit) this.#lent = this.version;
     if (old) this.#unindex(old);
@@ -241,14 +255,14 @@ export class MapState implements Machine<MapOp, KeyChange> {
   }
 
   /** Takes an entry with the version that it has, whatever the limits. */
-  protected adopt(entry: StoredEntry, old: StoredEntry | undefined, turn: MapTurn): void {
+  protected adopt(entry: StoredEntry, old: StoredEntry | undefined, turn: MapMachineContext): void {
     this.#lent = this.version;
     if (old) this.#unindex(old);
     this.#insert(entry);
     turn.emit?.(['set', entry, old]);
   }
 
-  protected evict(turn: MapTurn): void {
+  protected evict(turn: MapMachineContext): void {
     const { maxEntries, maxBytes } = this.bounds;
     while (this.#byAge?.first && (this.entries.size > maxEntries || this.bytes > maxBytes)) {
       this.remove(this.#byAge.first, 'evicted', turn);
@@ -273,13 +287,13 @@ export class MapState implements Machine<MapOp, KeyChange> {
     this.#byAge?.remove(entry);
   }
 
-  protected remove(entry: StoredEntry, why: KeyChange[0], turn: MapTurn): void {
+  protected remove(entry: StoredEntry, why: KeyChange[0], turn: MapMachineContext): void {
     this.entries.delete(entry.key);
     this.#unindex(entry);
     turn.emit?.([why, undefined, entry]);
   }
 
-  #clear({ emit }: MapTurn): void {
+  #clear({ emit }: MapMachineContext): void {
     if (emit) for (const entry of this.entries.values()) emit(['deleted', undefined, entry]);
     this.entries.clear();
     this.bytes = 0;

@@ -2,7 +2,7 @@
 import type { SummaryTable } from '../../groups/api/index.js';
 import { Heap, place } from '../../../lib/heap.js';
 import { type Packed, sizeOf } from '../../storage/codec/packed.js';
-import { type Machine, nextStamp, rowsOf, type Saved, type Turn } from '../link/machine.js';
+import { type Machine, nextStamp, rowsOf, type Saved, type MachineContext } from '../link/machine.js';
 import { isPattern, Patterns } from './patterns.js';
 
 /** A published message. Numbers grow across all topics. */
@@ -78,7 +78,7 @@ export class TopicState implements Machine<TopicOp, Post> {
     return true;
   }
 
-  apply(op: TopicOp, session: string, turn: Turn<Post>): TopicBacklog | undefined {
+  apply(op: TopicOp, session: string, turn: MachineContext<Post>): TopicBacklog | undefined {
     if (op[0] === 'unsubscribe') return void this.#unsubscribe(session, op[1]);
     if (op[0] === 'subscribe') {
       this.#subscribe(session, op[1]);
@@ -92,13 +92,13 @@ export class TopicState implements Machine<TopicOp, Post> {
     return undefined;
   }
 
-  takeSent([, topic, data, { buffer, byteOffset }]: SentPost, turn: Turn<Post>): void {
+  takeSent([, topic, data, { buffer, byteOffset }]: SentPost, turn: MachineContext<Post>): void {
     const limits = new DataView(buffer, byteOffset);
     this.apply(['post', topic, data, limits.getFloat64(0), limits.getFloat64(8)], '', turn);
   }
 
   /** A new state knows nothing of the messages before its first view. */
-  advance({ time }: Turn<Post>): void {
+  advance({ time }: MachineContext<Post>): void {
     if (this.number === 0) this.number = this.forgotten = nextStamp(0, time);
   }
 
@@ -146,7 +146,7 @@ export class TopicState implements Machine<TopicOp, Post> {
     return [{ title: 'Topics', columns: ['name', 'messages kept', 'bytes'], rows, total: this.topics.size }];
   }
 
-  #forward(post: Post, turn: Turn<Post>): void {
+  #forward(post: Post, turn: MachineContext<Post>): void {
     const sessions = new Set<string>();
     this.#clients.match(post[1], (session) => sessions.add(session));
     for (const session of sessions) turn.notify(session, post);

@@ -122,7 +122,7 @@ export function rateLimitStore(
   const origin = originOf(rateLimitStore);
   const prefix = `fastify-rate-limit ${shortened(name)}`;
   return class extends Limiter {
-    constructor(terms: LimiterTerms) {
+    constructor(terms: LimiterSettings) {
       const amongSeveral = registered.add(`${prefix}: ${textOfTerms(terms)}`, origin);
       super(source, terms, () => (registered.size === 1 ? prefix : amongSeveral()));
     }
@@ -136,7 +136,7 @@ export function rateLimitStore(
 }
 
 /** What the plugin tells a store about a limiter. */
-interface LimiterTerms {
+interface LimiterSettings {
   readonly max?: unknown;
   readonly timeWindow?: unknown;
   readonly continueExceeding?: boolean;
@@ -166,7 +166,7 @@ class Limiter implements LimiterCounts {
   /** `findName` is called at the first use, when the application has made its other limiters. */
   constructor(
     private readonly source: LimiterSource,
-    private readonly terms: LimiterTerms,
+    private readonly terms: LimiterSettings,
     private readonly findName: () => string,
   ) {}
 
@@ -183,7 +183,7 @@ class Limiter implements LimiterCounts {
     answer(callback, this.#ask('refund', textOf(key), timeWindow));
   }
 
-  child(terms: LimiterTerms): LimiterCounts {
+  child(terms: LimiterSettings): LimiterCounts {
     const part = this.#partFor(terms);
     return new Limiter(this.source, terms, () => `${this.#fullName} > ${shortened(part())}`);
   }
@@ -197,7 +197,7 @@ class Limiter implements LimiterCounts {
   }
 
   /** What tells a child from the others. */
-  #partFor(terms: LimiterTerms): () => string {
+  #partFor(terms: LimiterSettings): () => string {
     const { method, url, constraints = {} } = terms.routeInfo ?? {};
     if (url !== undefined) {
       const only = Object.keys(constraints).length > 0 ? ` ${inspect(constraints, { sorted: true })}` : '';
@@ -238,7 +238,7 @@ class Limiter implements LimiterCounts {
 }
 
 /** A limiter's terms as part of its name. */
-function textOfTerms({ max, timeWindow, continueExceeding, exponentialBackoff }: LimiterTerms): string {
+function textOfTerms({ max, timeWindow, continueExceeding, exponentialBackoff }: LimiterSettings): string {
   const shown = (term: unknown) => (typeof term === 'function' ? `f${digestOfText(String(term))}` : String(term));
   const penalty = continueExceeding ? ', continueExceeding' : exponentialBackoff ? ', exponentialBackoff' : '';
   return `${shown(max)} in ${shown(timeWindow)} ms${penalty}`;

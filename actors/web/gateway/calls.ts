@@ -17,7 +17,7 @@ import { Reply } from './reply.js';
 import { everybody } from './user-tag.js';
 
 /** What calls need of their gateway. */
-export interface CallsHost {
+export interface CallsServices {
   readonly env: Environment;
   readonly exposures: ReadonlyMap<string, Exposure>;
   readonly limits: Limits;
@@ -29,26 +29,26 @@ export interface CallsHost {
 
 /** The calls and reads of one gateway. */
 export class Calls {
-  constructor(private readonly host: CallsHost) {}
+  constructor(private readonly services: CallsServices) {}
 
   /** Answers a call, or without a method a read. It resolves when the method has ended, even if the client has left. */
   async serve(visit: Visit, name: string, method: string | undefined): Promise<void> {
-    const reply = new Reply(visit, this.host, method !== undefined);
+    const reply = new Reply(visit, this.services, method !== undefined);
     const outcome = method === undefined ? this.#read(visit, reply, name) : this.#call(visit, reply, name, method);
-    reply.end(await outcome.catch(this.host.problemOf));
+    reply.end(await outcome.catch(this.services.problemOf));
   }
 
   /** Answers with one page of a named query. */
   async serveQuery(visit: Visit, name: string): Promise<void> {
-    const reply = new Reply(visit, this.host, false);
-    reply.end(await this.#query(visit, reply, name).catch(this.host.problemOf));
+    const reply = new Reply(visit, this.services, false);
+    reply.end(await this.#query(visit, reply, name).catch(this.services.problemOf));
   }
 
   async #query(visit: Visit, reply: Reply, name: string): Promise<Outcome> {
     const { exchange, user } = visit;
-    const { lookUps, limits } = this.host;
+    const { lookUps, limits } = this.services;
     const { key, args } = await addressedIn(visit, limits);
-    const query = await lookUps.time(exchange, admitQuery(this.host, { user, name, key, args: await args() }));
+    const query = await lookUps.time(exchange, admitQuery(this.services, { user, name, key, args: await args() }));
     reply.expect();
     return lookUps.time(exchange, query.read()).catch((error: unknown) => {
       throw query.problemOf(error) ?? error;
@@ -56,11 +56,11 @@ export class Calls {
   }
 
   async #read(visit: Visit, reply: Reply, name: string): Promise<Outcome> {
-    const { env, exposures, limits, problemOf, onChangedIn } = this.host;
+    const { env, exposures, limits, problemOf, onChangedIn } = this.services;
     const exposure = exposures.get(name);
     if (!exposure?.rules.watch) throw new Problem('not-found', `${quoted(name)} cannot be read or watched`);
     const addressed = await addressedIn(visit, limits);
-    const key = await this.host.lookUps.time(visit.exchange, exposure.admit(visit.user, addressed.key));
+    const key = await this.services.lookUps.time(visit.exchange, exposure.admit(visit.user, addressed.key));
     reply.expect();
     return new Promise((resolve) => {
       const cancel = env.after(readMillis, () => resolve(unavailable()));
@@ -81,7 +81,7 @@ export class Calls {
   }
 
   async #call(visit: Visit, reply: Reply, name: string, asked: string): Promise<Outcome> {
-    const { exposures, limits, problemOf, onChangedIn } = this.host;
+    const { exposures, limits, problemOf, onChangedIn } = this.services;
     const exposure = exposures.get(name);
     const names = exposure?.names;
     // a page may be older than the renaming of its method
@@ -93,7 +93,7 @@ export class Calls {
     const addressed = await addressedIn(visit, limits, onChangedIn(where));
     const admission = exposure.admit(visit.user, addressed.key, rules);
     const mayHang = exposure.rules.allow !== undefined || rules.allow !== undefined;
-    const key = await (mayHang ? this.host.lookUps.time(visit.exchange, admission) : admission);
+    const key = await (mayHang ? this.services.lookUps.time(visit.exchange, admission) : admission);
     const sent = await addressed.args();
     // a server drops the body of a request that has its answer, which would look like a call without arguments
     if (visit.exchange.isAnswered) throw unavailable();
@@ -123,9 +123,9 @@ export class Calls {
       onProgress: (item, cursor) => {
         if (item.kind !== 'value') return reply.mark(item.kind, cursor);
         try {
-          reply.value(jsonOf(item.value, this.host.onChangedIn(where)), cursor);
+          reply.value(jsonOf(item.value, this.services.onChangedIn(where)), cursor);
         } catch (error) {
-          this.host.problemOf(error, `the progress of ${title()}`);
+          this.services.problemOf(error, `the progress of ${title()}`);
           reply.mark('gap', cursor);
         }
       },

@@ -17,7 +17,7 @@ const backlogBytes = 4 * 1024 * 1024;
 const smallBytes = 12 * 1024;
 
 /** What a reply needs of its gateway. */
-export interface ReplyHost {
+export interface ReplyServices {
   readonly env: Pick<Environment, 'after' | 'isCutOff' | 'isOnlyDelayed'>;
   readonly limits: Limits;
 }
@@ -35,7 +35,7 @@ export class Reply {
 
   constructor(
     private readonly visit: Pick<Visit, 'exchange' | 'share'>,
-    private readonly host: ReplyHost,
+    private readonly services: ReplyServices,
     private readonly isCall: boolean,
   ) {
     this.mayStream = valuesIn(visit.exchange.query, 'v')[0] === '2';
@@ -44,7 +44,10 @@ export class Reply {
   /** Call it when the request has been read. */
   expect(): void {
     if (!this.mayStream) return;
-    this.#timer ??= setTimeout(() => this.#open(), Math.min(silenceMillis, this.host.limits.heartbeatMillis)).unref();
+    this.#timer ??= setTimeout(
+      () => this.#open(),
+      Math.min(silenceMillis, this.services.limits.heartbeatMillis),
+    ).unref();
   }
 
   /** Sends a value in JSON, or notes that the reader has missed it. */
@@ -74,7 +77,8 @@ export class Reply {
       sink.write(this.#marks + lastEvent(told));
       sink.end();
     } else exchange.answer(told);
-    if (isLarge || sink) exchange.onClose(this.host.env.after(this.host.limits.streamMillis, () => exchange.destroy()));
+    if (isLarge || sink)
+      exchange.onClose(this.services.env.after(this.services.limits.streamMillis, () => exchange.destroy()));
   }
 
   #noRoomFor(bytes: number): Problem {
@@ -88,7 +92,7 @@ export class Reply {
   #open(): boolean {
     if (this.#sink || this.#isOver) return !this.#isOver;
     const { exchange } = this.visit;
-    const beat = this.host.limits.heartbeatMillis;
+    const beat = this.services.limits.heartbeatMillis;
     try {
       this.#sink = exchange.stream({ keepsConnection: true });
     } catch {
@@ -106,7 +110,7 @@ export class Reply {
 
   /** The heartbeats of a gateway that is cut off would keep its client from one that can serve it. */
   #beat(): void {
-    const { env } = this.host;
+    const { env } = this.services;
     if (env.isCutOff() && !env.isOnlyDelayed()) this.end(unavailable(this.isCall));
     else this.#offer(':\n\n');
   }

@@ -8,15 +8,18 @@ import {
   noteAccepted,
   noteDelivered,
   noteStable,
-  Outbox,
+  OwnMulticasts,
   receiptFor,
 } from '../../../actors/groups/queues/receipts.js';
 
 const total = classOf('total', false);
 
-function burstOf(length: number): { outbox: Outbox; receipts: Receipt[] } {
-  const outbox = new Outbox('a#1', 'g', { isOn: () => false, check: () => undefined });
-  return { outbox, receipts: Array.from({ length }, () => receiptFor(outbox, nextNumber(outbox, 1, total))) };
+function burstOf(length: number): { multicasts: OwnMulticasts; receipts: Receipt[] } {
+  const multicasts = new OwnMulticasts('a#1', 'g', { isOn: () => false, check: () => undefined });
+  return {
+    multicasts,
+    receipts: Array.from({ length }, () => receiptFor(multicasts, nextNumber(multicasts, 1, total))),
+  };
 }
 
 test('a receipt works through a proxy, and can be logged as JSON', (t) => {
@@ -37,8 +40,8 @@ test('a receipt works through a proxy, and can be logged as JSON', (t) => {
 
 test('a multicast that was accepted says so after it has failed, however late its caller looks', async (t) => {
   const sender = burstOf(100);
-  noteAccepted(sender.outbox, 80);
-  failRest(sender.outbox, 'ended');
+  noteAccepted(sender.multicasts, 80);
+  failRest(sender.multicasts, 'ended');
   const outcomes = await Promise.allSettled(sender.receipts.map(({ accepted }) => accepted));
   t.deepEqual(
     outcomes.map(({ status }) => status),
@@ -48,9 +51,9 @@ test('a multicast that was accepted says so after it has failed, however late it
 
 test('the end of an incarnation makes no error for a receipt at which nobody looks', async (t) => {
   const sender = burstOf(300);
-  noteStable(sender.outbox, 100);
-  noteAccepted(sender.outbox, 200);
-  failRest(sender.outbox, 'ended');
+  noteStable(sender.multicasts, 100);
+  noteAccepted(sender.multicasts, 200);
+  failRest(sender.multicasts, 'ended');
   for (const number of [1, 100, 200, 300]) {
     const receipt = sender.receipts[number - 1] as Receipt;
     const error = await t.throwsAsync<MulticastFailed>(receipt.delivered);
@@ -65,10 +68,10 @@ test('nor for a promise that has resolved', async (t) => {
   const sender = burstOf(1);
   const receipt = sender.receipts[0] as Receipt;
   const both = Promise.all([receipt.accepted, receipt.delivered]);
-  noteAccepted(sender.outbox, 1);
-  noteDelivered(sender.outbox, 1, total, 1);
+  noteAccepted(sender.multicasts, 1);
+  noteDelivered(sender.multicasts, 1, total, 1);
   await both;
-  failRest(sender.outbox, 'ended');
+  failRest(sender.multicasts, 'ended');
   t.notRegex((await t.throwsAsync(receipt.stable)).stack ?? 'failRest', /failRest/);
   await t.notThrowsAsync(receipt.accepted);
 });

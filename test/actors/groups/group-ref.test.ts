@@ -37,7 +37,7 @@ import {
 } from '../../../actors/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import { memberOf } from '../../../actors/groups/host/registry.js';
-import { Marker } from '../../../actors/storage/codec/wire-format.js';
+import { FirstByte } from '../../../actors/storage/codec/wire-format.js';
 import { append, cuttable, rememberingLogger, system, viewOf } from '../../harness/systems.js';
 import { secondTier } from '../../harness/tiers.js';
 import { local } from '../../../transport/local/local.js';
@@ -296,7 +296,7 @@ test.serial('a contact refuses a request that is invalid or too large, and admit
   const node = system(t, hub, 'x');
   await viewOf(a, 1);
   await ready(node);
-  const forged = multicast(groupRef(node, 'g', { codec: codec([Marker.internal, 1, 0, 0]) }), 0).stable;
+  const forged = multicast(groupRef(node, 'g', { codec: codec([FirstByte.internal, 1, 0, 0]) }), 0).stable;
   const large = multicast(groupRef(node, 'g'), new Uint8Array(200_000)).stable;
   const good = multicast(groupRef(node, 'g'), 1).stable;
   await t.throwsAsync(forged, { instanceOf: RequestRefused, message: /is not a message/ });

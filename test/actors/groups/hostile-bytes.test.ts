@@ -9,7 +9,7 @@ import type * as Cbor from 'cbor-x';
 import { NotDecodable } from '../../../actors/groups/errors/errors.js';
 import { bootstrapTable, openTable, StructureTable } from '../../../actors/storage/codec/structures.js';
 import { decodeValue, decodeWith, encodeValue } from '../../../actors/storage/codec/values.js';
-import { Marker, Tag, noRefs } from '../../../actors/storage/codec/wire-format.js';
+import { FirstByte, Tag, noRefs } from '../../../actors/storage/codec/wire-format.js';
 import { secondTier } from '../../harness/tiers.js';
 
 const asItComes = createRequire(import.meta.url)('cbor-x') as typeof Cbor;
@@ -209,9 +209,9 @@ test('the reader reads or refuses a message with structures after any truncation
   bootstrapTable(table);
   openTable(table, 3);
   table.reader.structures.push(['type', 'n', 'bytes']);
-  const record = [Marker.record, 3, 0, ...text('put'), 0x05, 0x43, 1, 2, 3];
+  const record = [FirstByte.record, 3, 0, ...text('put'), 0x05, 0x43, 1, 2, 3];
   const nested = [
-    Marker.records,
+    FirstByte.records,
     3,
     0x82,
     0xd9,

@@ -109,7 +109,7 @@ test('no method gets the result of another object while a backup pins the logs',
         state: () => 0,
         methods: {
           add: (ctx): number => (
-            (ends = domain.nodes.map((node) => hostOf(node.system).members.sendHolds.begin())),
+            (ends = domain.nodes.map((node) => hostOf(node.system).members.relayPauses.begin())),
             ++ctx.state
           ),
           copy: async (ctx): Promise<number> => (ctx.state = await counters.of('first').add()),

@@ -9,7 +9,7 @@ import {
   type PlacementMessage,
   type Report,
   type Slot,
-  type Terms,
+  type SharedSettings,
 } from '../../../actors/sharding/placement/state.js';
 import { createRandom, pick, type SimulationRandom } from '../../../transport/simulation/random.js';
 
@@ -19,12 +19,12 @@ const begun: History = { origin: 'f', points: [['f', 1]] };
 export class Planner {
   readonly state = emptyPlacement();
   readonly random: SimulationRandom;
-  readonly terms: Terms;
+  readonly terms: SharedSettings;
   /** The nodes that have got a shard, once for each. */
   readonly arrivals: string[] = [];
   #time = 1;
 
-  constructor(terms: Partial<Terms>, seed = 1) {
+  constructor(terms: Partial<SharedSettings>, seed = 1) {
     const usual = { shards: 8, isDurable: false, replicas: 3, waitsForHolders: true, moves: 2, rebalanceAfter: 5000 };
     this.terms = { ...usual, ...terms };
     this.random = createRandom(seed);

@@ -1,11 +1,11 @@
 /** The placement's function, without nodes: rules Z2 to Z4 and Z6. planner.ts checks each step. */
 import test from 'ava';
 import type { History } from '../../../actors/sharding/history.js';
-import { activeHosts, isLost, type Terms } from '../../../actors/sharding/placement/state.js';
+import { activeHosts, isLost, type SharedSettings } from '../../../actors/sharding/placement/state.js';
 import { createRandom, integer, pick } from '../../../transport/simulation/random.js';
 import { Planner } from './planner.js';
 
-function settledOn(nodes: string, terms: Partial<Terms> = {}, seed = 1): Planner {
+function settledOn(nodes: string, terms: Partial<SharedSettings> = {}, seed = 1): Planner {
   const planner = new Planner(terms, seed);
   for (const node of nodes) planner.join(node);
   planner.settle();

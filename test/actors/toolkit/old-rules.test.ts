@@ -5,7 +5,7 @@ import { noteRules } from '../../../actors/legacy/views.js';
 import { copyOf } from '../../../actors/toolkit/jobs/backlog.js';
 import { JobState } from '../../../actors/toolkit/jobs/state.js';
 import { LimitState } from '../../../actors/toolkit/limits/state.js';
-import type { Machine, Steps, Turn } from '../../../actors/toolkit/link/machine.js';
+import type { Machine, Steps, MachineContext } from '../../../actors/toolkit/link/machine.js';
 import { emptyState } from '../../../actors/toolkit/link/sessions.js';
 import { MapState } from '../../../actors/toolkit/map/state.js';
 import type { View } from '../../../actors/groups/types/views.js';
@@ -14,7 +14,7 @@ import { sweep } from '../../harness/tiers.js';
 import { load, needing } from '../../system/processes/release.js';
 
 /** In release 0.6.0 a machine knew both rules, and its turn said which of them hold. */
-type OldMachine = Machine & { changeRules(turn: Turn<unknown>, sessions: Iterable<string>): void };
+type OldMachine = Machine & { changeRules(turn: MachineContext<unknown>, sessions: Iterable<string>): void };
 
 /** Draws the parts of operations from small sets, so that they often meet. */
 function drawing(random: SimulationRandom) {
@@ -93,7 +93,7 @@ for (const [name, folder, Present, operationsOf] of tools) {
         emit: undefined,
         notify: (...all: unknown[]) => into.push(all),
       });
-      const atBoth = (act: (steps: Steps, turn: Turn<unknown>) => unknown): void => {
+      const atBoth = (act: (steps: Steps, turn: MachineContext<unknown>) => unknown): void => {
         heard.old.push(structuredClone(act(old, turnOf(heard.old))));
         heard.present.push(structuredClone(act(stepsOf(state), turnOf(heard.present))));
       };

@@ -20,7 +20,7 @@ function memberAt(system: Ref<unknown>) {
 test.serial('a deadline costs one multicast, the wait for it none, and the group has no system state', async (t) => {
   const { shop, a, b, now } = await trio(t, opening({}));
   const members = shop.nodes.map(({ system }) => memberAt(system));
-  const multicasts = () => members.reduce((sum, { outbox }) => sum + outbox.last, 0);
+  const multicasts = () => members.reduce((sum, { multicasts }) => sum + multicasts.last, 0);
   await now(Promise.all([b.set('soon', 1, { ttl: 3000 }), b.set('late', 1, { ttl: hour })]));
   await shop.expectConverged();
   const before = multicasts();

@@ -51,7 +51,7 @@ export function backupActions(host: Host): NodeActions {
     const preparation = parts.get(id)?.preparation;
     end(id);
     const since = runtime.now();
-    const resume = host.members.sendHolds.begin();
+    const resume = host.members.relayPauses.begin();
     let pause: number | undefined;
     const release = (): number => {
       runtime.cancel(lease);

@@ -5,7 +5,7 @@ import type { Forced } from '../../../../lib/membership/outputs.js';
 import type { Config } from '../../../../lib/membership/configuration.js';
 import type { Node } from '../../../../lib/node/node.js';
 import type { Rekeying } from '../../../../transport/encryption/rekeying.js';
-import type { Outbox } from '../../queues/receipts.js';
+import type { OwnMulticasts } from '../../queues/receipts.js';
 import type { Requests } from '../../queues/requests.js';
 import type { Timer } from '../runtime/runtime.js';
 import type { Extensions } from '../runtime/extensions.js';
@@ -18,9 +18,9 @@ export interface IncarnationState {
   /** Set if an operator has started this incarnation with `forceOn`. */
   readonly forced: Forced | undefined;
   /** Own multicasts, by the groups in which this node has a member. */
-  readonly outboxes: Map<string, Outbox>;
+  readonly multicastsByGroup: Map<string, OwnMulticasts>;
   /**
-   * The highest multicast number in any group that the node has left. New outboxes continue from it, so ids are unique.
+   * The highest multicast number in any group that the node has left. Later members continue from it, so ids are unique.
    */
   lastLeft: number;
   /** The questions and requests of this node. */

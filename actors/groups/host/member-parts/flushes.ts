@@ -2,7 +2,7 @@
 import type { ViewInfo } from '../../../../lib/events.js';
 import type { NodeId } from '../../../../lib/ids.js';
 import type { Deferred } from '../../queues/deferred.js';
-import type { Outbox } from '../../queues/receipts.js';
+import type { OwnMulticasts } from '../../queues/receipts.js';
 
 /** An event that may have lost messages. Only flushes with a token above `after` report it. */
 interface Loss {
@@ -17,7 +17,7 @@ export interface FlushAccount {
   /** The same for dropped dispatches. */
   drop?: Loss | undefined;
   /** The last multicast that a flush covers. `isRejected`: that flush has ended with its membership. */
-  covered?: { readonly outbox: Outbox; readonly last: number; isRejected: boolean } | undefined;
+  covered?: { readonly multicasts: OwnMulticasts; readonly last: number; isRejected: boolean } | undefined;
   /** The last view of a membership that has ended with its node's incarnation, until the member is back. */
   view?: ViewInfo | undefined;
   /** The other senders whose messages this member had delivered in that view before they were stable. */
@@ -25,7 +25,7 @@ export interface FlushAccount {
 }
 
 /** The flushes of one member. */
-export class Flushes {
+export class UserFlushes {
   /** The flushes in progress, by token. */
   readonly pending = new Map<number, Deferred>();
   /** Made on first use: most members never flush and never lose anything, and a node may have thousands. */

@@ -1,18 +1,18 @@
 /** The reads of a member's state that have to wait. member/answering/reads.ts decides when each may run. */
 import type { ReadIndex } from '../../../../lib/group/leased-reads.js';
 import type { Contents } from '../../../storage/codec/contents.js';
-import type { Outbox } from '../../queues/receipts.js';
+import type { OwnMulticasts } from '../../queues/receipts.js';
 
 /** A read that waits until this member has applied its own earlier multicasts, and all earlier deliveries. */
 export interface Waiter {
   /**
-   * The own multicasts that must be delivered first, as numbers of `outbox`. Both change if the node begins a new incarnation and
+   * The own multicasts that must be delivered first, as numbers of `multicasts`. Both change if the node begins a new incarnation and
    * sends these multicasts again.
    */
   mark: readonly number[];
   /** True while backpressure holds back earlier calls, which have no multicast numbers yet. */
   isHeld: boolean;
-  outbox: Outbox;
+  multicasts: OwnMulticasts;
   /** The number of the multicast that marks the place of the read in the order; 0 if the read needs none, or it has arrived. */
   marker: number;
   /** The number of mailbox entries that the actor must have handled first. */

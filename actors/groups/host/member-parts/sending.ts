@@ -2,7 +2,7 @@
 import type { GroupItem, NodeEvent } from '../../../../lib/events.js';
 import type { NodeId } from '../../../../lib/ids.js';
 import type { Queue } from '../../../../lib/queue.js';
-import type { Outbox, ReadMark } from '../../queues/receipts.js';
+import type { OwnMulticasts, ReadMark } from '../../queues/receipts.js';
 import type { IncarnationState } from '../incarnation/incarnation-state.js';
 
 /** What waits at one member before it is multicast. */
@@ -56,9 +56,9 @@ export interface Gate {
   admitted: number;
   /** True while a timer checks that `admitted` still rises. */
   isWatched?: boolean;
-  /** The number of calls to release next, once the multicasts of `outbox` before `mark` are applied. */
+  /** The number of calls to release next, once the multicasts of `multicasts` before `mark` are applied. */
   window: number;
-  outbox: Outbox;
+  multicasts: OwnMulticasts;
   mark: ReadMark;
   /** Set once the backpressure has come from a downstream group. The member then pauses between windows. */
   pace?: 'ready' | 'pausing';

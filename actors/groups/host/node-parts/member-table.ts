@@ -2,7 +2,7 @@
 import { groupsLeftMax } from '../../../../lib/limits.js';
 import { setRecent } from '../../../../lib/lists.js';
 import { Role } from './role.js';
-import { SendHolds } from './relay-pauses.js';
+import { RelayPauses } from './relay-pauses.js';
 
 /**
  * A node has at most one member in each group. If a program spawns the next while that one still leaves, the new one
@@ -11,7 +11,7 @@ import { SendHolds } from './relay-pauses.js';
 export class MemberTable<Member extends { readonly group: string }> {
   readonly incidents = new Incidents();
   readonly role = new Role();
-  readonly sendHolds = new SendHolds();
+  readonly relayPauses = new RelayPauses();
   readonly #current = new Map<string, Member>();
   readonly #successors = new Map<string, Member>();
   #remembered: Map<string, Member> | undefined;

@@ -28,7 +28,7 @@ export function nameClash(group: string): string {
 }
 
 /** A failed message, for operators. */
-export interface Failure {
+export interface FailedEntry {
   readonly id: string;
   readonly row: () => { time: number; why: string; wasAsked: boolean; message: Uint8Array };
   /** Retries or removes the message, if a layer keeps it. Resolves when the shard has committed that step. */
@@ -42,8 +42,8 @@ export interface LayerBacklog {
   retries(): ShownRetry[];
   failedCount(): number;
   /** The failed messages, without the first `offset`. */
-  failed(offset: number): AsyncIterable<Failure>;
-  failure(id: string): Promise<Failure | undefined>;
+  failed(offset: number): AsyncIterable<FailedEntry>;
+  failure(id: string): Promise<FailedEntry | undefined>;
 }
 
 /** What this node knows of one shard, to route its own calls and to admit the requests of other nodes. */

@@ -41,7 +41,7 @@ export interface Staged {
 }
 
 /** The relay's transmission state for one `SendLog`, as in a go-back-N protocol. It is not replicated. */
-export class RelayLink {
+export class SendProgress {
   /** The sends up to this number stand before a marker that the relay has applied. */
   marked: number;
   /**
@@ -84,11 +84,11 @@ export class RelayLink {
 
 /** The oldest member's part in `ctx.send`: see member/composing/relay.ts. */
 export class Relay {
-  readonly links: Map<SendLog, RelayLink> = new Map();
+  readonly progress: Map<SendLog, SendProgress> = new Map();
   /** The number of its own `kindRelayed` multicast that has not been applied yet; 0 if there is none. */
   marker = 0;
   /** The sends that this marker releases: for each link, the last number. */
-  listed: readonly (readonly [RelayLink, number])[] = [];
+  listed: readonly (readonly [SendProgress, number])[] = [];
   /** Releases that wait until their position is `synced`. Oldest first. */
   readonly unsynced: {
     readonly position: number;

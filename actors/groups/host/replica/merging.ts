@@ -6,7 +6,7 @@
  * This file has plain data. The functions are in member/merging/.
  */
 import type { GroupStatus } from '../../../../lib/events.js';
-import type { Outbox } from '../../queues/receipts.js';
+import type { OwnMulticasts } from '../../queues/receipts.js';
 import type { Timer } from '../runtime/runtime.js';
 
 /**
@@ -46,8 +46,8 @@ export interface CarriedState {
 export class Merging {
   /** The states that this member has brought along and that the group's state does not contain yet, oldest first. */
   carried: readonly CarriedState[] = [];
-  /** The outboxes of former incarnations whose deliveries the actor has not finished, oldest first. Their receipts stay open. */
-  readonly outboxes: Outbox[] = [];
+  /** The own multicasts of each former incarnation whose deliveries the actor has not finished, oldest first. Their receipts stay open. */
+  readonly formerMulticasts: OwnMulticasts[] = [];
   /** Set while the member waits for an older member of its component to send the same states. */
   timer: Timer | undefined;
   /** The status that the member shows once its states are merged. */

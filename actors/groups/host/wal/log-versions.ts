@@ -5,7 +5,7 @@ import { none } from '../../../../lib/lists.js';
 import { locate } from '../../../../lib/multicasts/record.js';
 import { kindSwitch } from '../../../storage/codec/internal.js';
 import { versionIn } from '../../../storage/codec/version-marks.js';
-import { Marker } from '../../../storage/codec/wire-format.js';
+import { FirstByte } from '../../../storage/codec/wire-format.js';
 
 /** The version of a snapshot, if the record that follows the cursor is its first chunk. */
 export function versionAt({ snapshotBytes }: Cursor, { kind, body }: LogRecord): number | undefined {
@@ -22,7 +22,7 @@ export function switchesIn(record: LogRecord): readonly Placed[] {
   const place = { start: 0, end: record.firstBytes };
   for (let { position } = record; ; position++, locate(body, place.end, place)) {
     const { start, end } = place;
-    if (body[start] === Marker.internal && end > start + 1 && body[start + 1] === kindSwitch)
+    if (body[start] === FirstByte.internal && end > start + 1 && body[start + 1] === kindSwitch)
       found.push([position, body.subarray(start, end)]);
     if (end >= body.length) return found;
   }

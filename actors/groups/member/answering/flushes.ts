@@ -11,7 +11,7 @@ import type { ViewInfo } from '../../../../lib/events.js';
 import type { NodeId } from '../../../../lib/ids.js';
 import { FlushFailed } from '../../errors/errors.js';
 import type { Deferred } from '../../queues/deferred.js';
-import type { Outbox } from '../../queues/receipts.js';
+import type { OwnMulticasts } from '../../queues/receipts.js';
 import type { LocalMember } from '../../host/local-member.js';
 import type { FlushAccount } from '../../host/member-parts/flushes.js';
 
@@ -26,7 +26,7 @@ let flushesBegun = 0;
 export function beginFlush(member: LocalMember, done: Deferred): number | undefined {
   const token = ++flushesBegun;
   if (reportLoss(member, token, done)) return undefined;
-  accountOf(member).covered = { outbox: member.outbox, last: member.outbox.last, isRejected: false };
+  accountOf(member).covered = { multicasts: member.multicasts, last: member.multicasts.last, isRejected: false };
   member.flushes.pending.set(token, done);
   return token;
 }
@@ -64,12 +64,12 @@ export function noteDrop(member: LocalMember, why: string): void {
   accountOf(member).drop ??= { why, after: flushesBegun };
 }
 
-/** Something that the member has sent from `outbox`, or has delivered, is lost or may be. */
-export function noteLoss(member: LocalMember, why: string, outbox?: Outbox): void {
+/** Something that the member has sent from `multicasts`, or has delivered, is lost or may be. */
+export function noteLoss(member: LocalMember, why: string, multicasts?: OwnMulticasts): void {
   const account = accountOf(member);
   const { covered } = account;
-  const isReported = covered?.isRejected && covered.outbox.last === covered.last;
-  if (isReported && (outbox ?? covered.outbox) === covered.outbox) return;
+  const isReported = covered?.isRejected && covered.multicasts.last === covered.last;
+  if (isReported && (multicasts ?? covered.multicasts) === covered.multicasts) return;
   account.loss ??= { why, after: 0 };
 }
 
@@ -142,6 +142,6 @@ function noteRejected(member: LocalMember): void {
   const { covered } = account;
   if (!covered) return;
   covered.isRejected = true;
-  const isLatest = covered.outbox === member.outbox && covered.outbox.last === covered.last;
+  const isLatest = covered.multicasts === member.multicasts && covered.multicasts.last === covered.last;
   if (isLatest) account.loss = undefined;
 }

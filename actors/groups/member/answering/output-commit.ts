@@ -4,8 +4,8 @@
  * reports progress. A *receipt* is what `multicast` returns.
  *
  *   result                                   waits until its cause is     waits in
- *   a receipt's `stable`                     at every member              the outbox (queues/receipts.ts)
- *   a receipt's `durable`                    on every member's disk       the outbox
+ *   a receipt's `stable`                     at every member              queues/receipts.ts
+ *   a receipt's `durable`                    on every member's disk       queues/receipts.ts
  *   a read under a lease                     on every member's disk       held-reads.ts
  *   `ctx.send` to another group              on every member's disk       the relay (composing/relay.ts)
  *   `ctx.send` to an ordinary actor          on every member's disk       composing/actor-sends.ts
@@ -25,16 +25,16 @@ import { noteSynced } from '../composing/relay.js';
 import { failHeldReads, releaseReads } from './held-reads.js';
 
 /** Called when every member has received this member's multicasts up to this number. */
-export function releaseStable({ outbox, stream }: LocalMember, number: number): void {
-  if (number <= outbox.stable) return;
-  noteStable(outbox, number);
-  if (stream.readers > 0) stream.subject.next({ kind: 'stable', id: `${outbox.node}:${number}` });
+export function releaseStable({ multicasts, stream }: LocalMember, number: number): void {
+  if (number <= multicasts.stable) return;
+  noteStable(multicasts, number);
+  if (stream.readers > 0) stream.subject.next({ kind: 'stable', id: `${multicasts.node}:${number}` });
 }
 
 /** Every member has the group's history up to this point on disk. */
 export function releaseDurable(member: LocalMember, point: HistoryPoint): void {
   releaseReads(member, point);
-  noteDurable(member.outbox, point.position);
+  noteDurable(member.multicasts, point.position);
   noteSynced(member, point.position);
   tellUpTo(member, point.position);
 }
@@ -46,6 +46,6 @@ export function releaseAtLeave(member: LocalMember): void {
 
 /** The membership is over, so the member will never hear whether its last results are on all disks. */
 export function failHeldOutput(member: LocalMember, why: string): void {
-  failUnconfirmed(member.outbox, why);
+  failUnconfirmed(member.multicasts, why);
   failHeldReads(member, new NotAMember(member.group, why));
 }

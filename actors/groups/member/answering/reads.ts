@@ -16,7 +16,8 @@ export function answerReads(member: LocalMember): void {
   if (member.merging && member.merging.carried.length > 0) return;
   for (const waiter of member.reads.takeAll()) {
     if (waiter.index?.held) place(member, waiter, waiter.index);
-    const isThere = (!waiter.isHeld && sentBefore(waiter.outbox, waiter.mark)) || (waiter.isLocal && isWedged(member));
+    const isThere =
+      (!waiter.isHeld && sentBefore(waiter.multicasts, waiter.mark)) || (waiter.isLocal && isWedged(member));
     if (member.mailbox.applied >= waiter.enqueued && isThere && isAtIndex(member, waiter)) waiter.run();
     else member.reads.add(waiter);
   }

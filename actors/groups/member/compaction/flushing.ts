@@ -18,7 +18,7 @@ import { copyRows } from './cloning.js';
 import { volumesOf } from './volume-users.js';
 
 /** One attempt to flush the changes that a snapshot has captured. */
-export interface Flush {
+export interface VolumeFlush {
   readonly member: LocalMember;
   readonly wal: WriteAheadLog;
   readonly stores: Stores;
@@ -29,7 +29,7 @@ export interface Flush {
 }
 
 /** Flushes the tablets of a capture, and removes each from it. Tablets that wait for a shared volume remain. */
-export async function flushCapture(flush: Flush, { tablets }: Capture): Promise<void> {
+export async function flushCapture(flush: VolumeFlush, { tablets }: Capture): Promise<void> {
   const { member, wal, stores } = flush;
   const own = must(wal.current, 'the log of a flush').writer.path;
   const logs = (await stores.references(familyOf(member.group))).filter(({ path }) => path !== own);
@@ -65,7 +65,12 @@ export async function flushCapture(flush: Flush, { tablets }: Capture): Promise<
   await Promise.all(runs);
 }
 
-async function flushTablet(flush: Flush, data: TabletData, captured: TabletData, isShared: boolean): Promise<void> {
+async function flushTablet(
+  flush: VolumeFlush,
+  data: TabletData,
+  captured: TabletData,
+  isShared: boolean,
+): Promise<void> {
   const { member, wal, stores } = flush;
   const { base } = data;
   const tablet = member.host.shards.tablets.open(data);

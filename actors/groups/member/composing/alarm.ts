@@ -35,14 +35,14 @@ const firesMax = 1000;
 
 /** Sets the alarm to the next deadline. Called after each batch of the member. */
 export function keepTime(member: LocalMember): void {
-  const { replica, outbox } = member;
+  const { replica, multicasts } = member;
   if (!hasState(member) || replica.view?.rank !== 0) return;
   // most batches bring no earlier deadline, so that is checked first
   const own = dueOf(member, deadlineOf(member));
   const at = replica.systemState ? Math.min(nextTimerOf(member), own) : own;
   if (at >= (replica.composing.alarm?.at ?? Infinity) || !isSettled(member) || !isSending(member)) return;
   const alarm = (replica.composing.alarm ??= new Alarm());
-  if (alarm.sent > (outbox.deliveredByClass[classOf('total', true)] ?? 0)) return;
+  if (alarm.sent > (multicasts.deliveredByClass[classOf('total', true)] ?? 0)) return;
   setAlarm(member, alarm, at, at <= replica.time ? 0 : Math.max(waitMillisMin, at - groupTimeOf(member)));
 }
 
@@ -66,7 +66,7 @@ function dueOf({ replica }: LocalMember, own: Deadline<unknown> | undefined): nu
 /** Called when a message is skipped. If this member sent it for a `deadline`, the next attempt backs off. */
 export function delayDeadline(member: LocalMember, { from, message }: Delivery): void {
   const { alarm } = member.replica.composing;
-  if (alarm?.attempt !== message || from.id !== member.outbox.node) return;
+  if (alarm?.attempt !== message || from.id !== member.multicasts.node) return;
   alarm.attempt = 0;
   alarm.retryAt = groupTimeOf(member) + backoff(retryMillis, backOffMillisMax, alarm.failures++);
 }

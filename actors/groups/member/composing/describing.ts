@@ -65,7 +65,7 @@ function timersOf(member: LocalMember): PendingTimers | undefined {
 export function sendsOf(member: LocalMember): PendingSends[] {
   const { systemState, composing } = member.replica;
   const all = [...(systemState?.outboxes ?? [])].map(([target, logs]): PendingSends => {
-    const link = logs[0] && composing.relay?.links.get(logs[0]);
+    const link = logs[0] && composing.relay?.progress.get(logs[0]);
     const waited = link ? member.host.runtime.now() - link.since : 0;
     const silence = waited >= slowMillis ? `it has confirmed nothing for ${Math.floor(waited / 1000)} s` : undefined;
     const why = obstacleBefore(member, target) ?? link?.why ?? silence;

@@ -83,13 +83,13 @@ export function untilConfirmed(member: LocalMember, stepped: () => void): Promis
 
 /** Yields a measure of the remaining work: calls delayed by backpressure, then unapplied messages, then their sends. */
 function* remaining(member: LocalMember): Generator<number, undefined> {
-  const { replica, outbox, mailbox } = member;
+  const { replica, multicasts, mailbox } = member;
   const calls = { areHeld: ownHeld(member) > 0 };
   const release = () => (calls.areHeld = false);
   if (calls.areHeld) hold(member, ownCaller, { bytes: 0, run: release, fail: release });
   while (calls.areHeld) yield ownHeld(member) + unapplied(member, endsOf(member));
-  const [mark, enqueued] = [markSent(outbox), isSettled(member) ? mailbox.enqueued : 0];
-  while (!sentBefore(outbox, mark) || mailbox.applied < enqueued) yield -replica.position;
+  const [mark, enqueued] = [markSent(multicasts), isSettled(member) ? mailbox.enqueued : 0];
+  while (!sentBefore(multicasts, mark) || mailbox.applied < enqueued) yield -replica.position;
   const ends = endsOf(member);
   while (isSettled(member)) {
     const open = ends.filter(

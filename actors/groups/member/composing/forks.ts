@@ -12,7 +12,7 @@ import { spansKept } from '../../../../lib/limits.js';
 import { blocksOf, isCount, prefixBytes } from '../../../storage/codec/send-batch.js';
 import { messageAt } from '../../../storage/codec/trace-context.js';
 import type { SendLog } from '../../queues/send-log.js';
-import type { RelayLink } from '../../host/replica/effect-state.js';
+import type { SendProgress } from '../../host/replica/effect-state.js';
 import type { BatchCursor, Span } from '../../host/replica/system-state.js';
 
 /** The most sends that one reply describes: a *page*. */
@@ -56,7 +56,7 @@ export function areSpans(said: unknown): said is Span[] {
  * At the relay: takes that page from a target whose counter is at `taken`. Returns the number up to which the target
  * has this log's own sends. Notes in the link which of the next ones it lacks, and whether the comparison is over.
  */
-export function compare(log: SendLog, link: RelayLink, taken: number, spans: readonly Span[]): number {
+export function compare(log: SendLog, link: SendProgress, taken: number, spans: readonly Span[]): number {
   const from = link.confirmed;
   const to = Math.min(taken, log.last);
   const payloads = blocksOf(log.after(from, Math.min(to, from + pageSends), Infinity).bytes);

@@ -14,7 +14,7 @@ import { bodyOf, kindFire, kindOpen, kindRelayed, kindSent } from '../../../stor
 import { type BatchHeader, isCount, prefixBytes, sectionsOf, unpackHeader } from '../../../storage/codec/send-batch.js';
 import { messageAt } from '../../../storage/codec/trace-context.js';
 import { decodePart } from '../../../storage/codec/values.js';
-import { Marker, noRefs } from '../../../storage/codec/wire-format.js';
+import { FirstByte, noRefs } from '../../../storage/codec/wire-format.js';
 import { NotDecodable } from '../../errors/errors.js';
 import type { SendLog } from '../../queues/send-log.js';
 import { PendingTimer, type Timers } from '../../queues/timers.js';
@@ -44,7 +44,7 @@ export const noMessage = Symbol('no message');
 /** True for a multicast that may bring the user's function a send or a timer's message. */
 export function isIndirect({ among: { bytes }, start, end }: Delivery): boolean {
   return (
-    bytes[start] === Marker.internal &&
+    bytes[start] === FirstByte.internal &&
     end > start + 1 &&
     (bytes[start + 1] === kindSent || bytes[start + 1] === kindFire)
   );

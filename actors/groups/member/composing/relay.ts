@@ -18,7 +18,7 @@ import { GroupFull, MessageTooLarge } from '../../errors/errors.js';
 import { causeIn, type SendLog } from '../../queues/send-log.js';
 import type { LocalMember } from '../../host/local-member.js';
 import { isFenced } from '../../host/node-parts/shard-route.js';
-import { Relay, RelayLink } from '../../host/replica/effect-state.js';
+import { Relay, SendProgress } from '../../host/replica/effect-state.js';
 import type { SystemState } from '../../host/replica/system-state.js';
 import { sendInMembership } from '../../messages/sending.js';
 import { type Listing, listingOf, settledAt } from './aligning.js';
@@ -109,9 +109,9 @@ function askMarker(member: LocalMember, state: Relay, need: Need): void {
   else if (need === Need.soon) delay(member, state);
 }
 
-function linkOf({ host }: LocalMember, { links }: Relay, log: SendLog): RelayLink {
+function linkOf({ host }: LocalMember, { progress: links }: Relay, log: SendLog): SendProgress {
   const { confirmed } = log;
-  return links.getOrInsertComputed(log, () => new RelayLink(confirmed, log.end === undefined, host.runtime.now()));
+  return links.getOrInsertComputed(log, () => new SendProgress(confirmed, log.end === undefined, host.runtime.now()));
 }
 
 function delay(member: LocalMember, state: Relay): void {
@@ -137,7 +137,7 @@ function sendMarker(member: LocalMember, systemState: SystemState, state: Relay)
   // what does not fit goes with the next marker
   let room = Math.min(markerBytesMax, member.host.options.messageBytesMax / 2);
   for (const [target, [log]] of systemState.outboxes) {
-    const number = (log && state.links.get(log)?.confirmed) ?? 0;
+    const number = (log && state.progress.get(log)?.confirmed) ?? 0;
     if (!log || number <= log.confirmed) continue;
     if ((room -= Buffer.byteLength(target + log.epoch) + 16) < 0 && confirmed.length > 0) break;
     confirmed.push([target, log.epoch, number]);
@@ -177,7 +177,7 @@ function list(member: LocalMember, systemState: SystemState, state: Relay, room:
     return log && after < log.last ? { target, log, after, tag: log.tagAt(after + 1) } : [];
   });
   const listings: Listing[] = [];
-  const ends: [RelayLink, number][] = (state.listed = []);
+  const ends: [SendProgress, number][] = (state.listed = []);
   for (const { target, log, after } of open.sort((a, b) => a.tag - b.tag)) {
     room -= Buffer.byteLength(log.end ? target + log.epoch : target) + 32;
     const most = Math.max(1, Math.floor(room / tagBytes / 2));
@@ -201,7 +201,7 @@ export function markerApplied(member: LocalMember, { from, message, position, pa
   const state = composing.relay;
   if (!state || !systemState || from.id !== me?.id || message !== state.marker) return;
   state.marker = 0;
-  for (const log of state.links.keys()) if (log.count === 0) state.links.delete(log);
+  for (const log of state.progress.keys()) if (log.count === 0) state.progress.delete(log);
   const ends = state.listed;
   for (const [link, last] of ends) link.marked = last;
   state.unsynced.push({ position, ends });

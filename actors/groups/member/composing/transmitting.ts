@@ -20,7 +20,7 @@ import { causeIn, type SendLog } from '../../queues/send-log.js';
 import { tell } from '../../host/host.js';
 import type { LocalMember } from '../../host/local-member.js';
 import { noteOf } from '../../host/registry.js';
-import type { RelayLink } from '../../host/replica/effect-state.js';
+import type { SendProgress } from '../../host/replica/effect-state.js';
 import { isBacklogged } from '../../host/replica/system-state.js';
 import { sendRequest } from '../../messages/requesting.js';
 import { areSpans, compare } from './forks.js';
@@ -43,12 +43,12 @@ const patienceMillis = 10_000;
 /**
  * Fills the window. The last batch stays in `open` until {@link sendOpen}. Calls `wake` whenever the link has changed.
  */
-export function transmit(member: LocalMember, stream: Stream, link: RelayLink, open: OpenBatches, wake: Wake): void {
+export function transmit(member: LocalMember, stream: Stream, link: SendProgress, open: OpenBatches, wake: Wake): void {
   const { target, log } = stream;
   const channel = { member, replica: member.replica, target, log, link, wake };
   while (!link.isPaused && link.sent < link.released && link.underway < windowOf(channel, open)) {
-    const hold = member.host.members.sendHolds.on(member);
-    if (hold) return void hold.set(link, () => member.replica === channel.replica && wake(member, [stream]));
+    const pause = member.host.members.relayPauses.on(member);
+    if (pause) return void pause.set(link, () => member.replica === channel.replica && wake(member, [stream]));
     const obstacle = obstacleBefore(member, target);
     if (obstacle !== undefined) return goBack(channel, obstacle);
     load(channel, open);
@@ -86,7 +86,7 @@ type Wake = (member: LocalMember, streams: readonly Stream[]) => void;
 interface Channel extends Stream {
   readonly member: LocalMember;
   readonly replica: LocalMember['replica'];
-  readonly link: RelayLink;
+  readonly link: SendProgress;
   readonly wake: Wake;
 }
 
@@ -164,8 +164,8 @@ function sendBatch(batch: Batch): void {
   const { isOfBackup } = channel.log;
   const header = { source, epoch, isDurable, floor, first, count, origin, inherited, part, more, isOfBackup };
   const hear = (ended: RequestEnd, reply: readonly unknown[]): void => {
-    const hold = member.host.members.sendHolds.on(member);
-    if (hold) hold.set(header, () => hear(ended, reply));
+    const pause = member.host.members.relayPauses.on(member);
+    if (pause) pause.set(header, () => hear(ended, reply));
     else if (member.replica === channel.replica && loads.some(isCurrent)) batchEnded(batch, reply, ended);
   };
   try {
@@ -183,7 +183,7 @@ function sendBatch(batch: Batch): void {
 /**
  * Where the first batch after a failure ends. It has only the sends of one cause, since the target may just be slow.
  */
-function trialEnd(log: SendLog, { sent }: RelayLink): number {
+function trialEnd(log: SendLog, { sent }: SendProgress): number {
   let end = sent + 1;
   while (end < sent + trialSendsMax && causeIn(log.tagAt(end + 1)) === causeIn(log.tagAt(end))) end++;
   return end;

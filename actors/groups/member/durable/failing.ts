@@ -26,7 +26,7 @@ export function othersOf({ host, group }: LocalMember): NodeId[] {
 
 /** Ends the member with this error, and makes its node leave the domain. The logs stay as they are. */
 export function stopNode(member: LocalMember, error: Error): void {
-  const { host, group, log, outbox } = member;
+  const { host, group, log, multicasts } = member;
   if (isGone(member)) return;
   // a broken disk fails every group of the node
   const level = host.life.diskFailure === undefined ? 'error' : 'info';
@@ -34,7 +34,7 @@ export function stopNode(member: LocalMember, error: Error): void {
   host.life.noteDiskFailure(error);
   host.life.noteFailure(error);
   advance(member, { kind: 'end', error, status: 'left', fault: error.message });
-  failRest(outbox, error.message);
+  failRest(multicasts, error.message);
   host.actor.stop();
 }
 

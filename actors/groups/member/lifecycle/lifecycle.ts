@@ -24,7 +24,7 @@ import { failHeldReads } from '../answering/held-reads.js';
 import { failHeldOutput } from '../answering/output-commit.js';
 import { abandonComponent, sendHeld } from '../merging/outgoing.js';
 import { abandonState, endTransfers } from '../transfer/joiner.js';
-import { carryAcrossJoin, giveUp } from './unsent-multicasts.js';
+import { requeueAcrossJoin, giveUp } from './unsent-multicasts.js';
 
 /** Feeds an event to the member's state machine, and carries out the effects. */
 export function advance(member: LocalMember, event: MemberEvent): void {
@@ -49,10 +49,10 @@ export function beginRejoin(member: LocalMember): void {
  * is still delivered, no joiner waits for its state, and later uses of the member fail with this reason.
  */
 export function beginLeave(member: LocalMember, fault?: string, isWithNode = false): void {
-  const { outbox, replica } = member;
+  const { multicasts, replica } = member;
   if (member.sending.gate) endHolding(member, fault === undefined);
   // a state transfer is abandoned only if no multicast waits: the member needs the state before it can send them
-  const dropsTransfer = replica.arrival.incoming !== undefined && outbox.last <= outbox.accepted;
+  const dropsTransfer = replica.arrival.incoming !== undefined && multicasts.last <= multicasts.accepted;
   advance(member, { kind: 'leave', fault, dropsTransfer, isWithNode });
 }
 
@@ -97,7 +97,7 @@ function perform(member: LocalMember, effect: MemberEffect): void {
     case 'begin-membership':
       host.members.enter(member);
       // comes first, because it reads messages that were encoded in the last membership
-      carryAcrossJoin(member);
+      requeueAcrossJoin(member);
       return renewMembership(member);
     case 'end-membership':
       endTransfers(member, effect.why);
@@ -126,10 +126,10 @@ function perform(member: LocalMember, effect: MemberEffect): void {
 }
 
 function joinGroup(member: LocalMember): void {
-  const { host, group, settings, outbox, sending } = member;
+  const { host, group, settings, multicasts, sending } = member;
   const { waitsForHolders } = member.life;
-  const after = outbox.last - sending.held.filter(({ kind }) => kind === 'multicast').length;
-  closeUnsent(outbox);
+  const after = multicasts.last - sending.held.filter(({ kind }) => kind === 'multicast').length;
+  closeUnsent(multicasts);
   tell(host, { kind: 'join-group', group, settings, after, waitsForHolders, isShard: host.shards.routes.has(group) });
   if (isSending(member)) for (const event of sending.takeHeld()) tell(host, event);
 }
@@ -215,11 +215,11 @@ function cleanUp(member: LocalMember, why: Error, status: 'left' | 'excluded'): 
 function vacate(member: LocalMember, why: string): void {
   const { host, group } = member;
   host.members.remove(group);
-  failUnconfirmed(member.outbox, why);
+  failUnconfirmed(member.multicasts, why);
   closeWal(member);
   const next = host.members.takeSuccessor(group);
   if (next) join(next);
-  else forgetOutbox(member, why);
+  else forgetMulticasts(member, why);
 }
 
 /** The WAL stays registered until its files are closed, because the group's next member has to wait for the close. */
@@ -229,11 +229,11 @@ function closeWal({ host: { disk }, group }: LocalMember): void {
 }
 
 /** Ends the receipts of a group that has no member here any more, and keeps only their highest number. */
-function forgetOutbox({ host: { incarnation }, group, outbox }: LocalMember, why: string): void {
-  const { core, outboxes } = incarnation;
+function forgetMulticasts({ host: { incarnation }, group, multicasts }: LocalMember, why: string): void {
+  const { core, multicastsByGroup } = incarnation;
   // a core that still has the group still counts its multicasts
-  if (!core || coreOf(core, group).groups.has(group) || outboxes.get(group) !== outbox) return;
-  failRest(outbox, why);
-  outboxes.delete(group);
-  incarnation.lastLeft = Math.max(incarnation.lastLeft, outbox.last);
+  if (!core || coreOf(core, group).groups.has(group) || multicastsByGroup.get(group) !== multicasts) return;
+  failRest(multicasts, why);
+  multicastsByGroup.delete(group);
+  incarnation.lastLeft = Math.max(incarnation.lastLeft, multicasts.last);
 }

@@ -21,7 +21,7 @@ import {
   markSent,
   noteFailed,
   ofClass,
-  type Outbox,
+  type OwnMulticasts,
   renumber,
 } from '../../queues/receipts.js';
 import { endRequest } from '../../queues/requests.js';
@@ -35,15 +35,15 @@ import { stopWaiting } from '../merging/outgoing.js';
 const resendRemedy = 'Read the state, and send again what it lacks';
 
 /** A multicast on its way to the core. */
-type CarriedMulticast = Extract<NodeEvent, { kind: 'multicast' }>;
+type UnsentMulticast = Extract<NodeEvent, { kind: 'multicast' }>;
 
-function isMulticast(event: NodeEvent): event is CarriedMulticast {
+function isMulticast(event: NodeEvent): event is UnsentMulticast {
   return event.kind === 'multicast';
 }
 
 /** The number just before the first multicast that the member holds back until it is in its group. */
-function lastBeforeHeld({ outbox, sending }: LocalMember): number {
-  return (sending.held.find(isMulticast)?.message ?? outbox.last + 1) - 1;
+function lastBeforeHeld({ multicasts, sending }: LocalMember): number {
+  return (sending.held.find(isMulticast)?.message ?? multicasts.last + 1) - 1;
 }
 
 /**
@@ -55,33 +55,33 @@ export function noteEnd(member: LocalMember, end: Extract<GroupItem, { kind: 'fa
   const isOver = isLeaving(member) || isGone(member);
   const last = isOver ? end.last : Math.min(end.last, first - 1 + maybeDelivered);
   if (last < first) return;
-  const { outbox, log, group } = member;
-  noteFailed(outbox, first, last, maybeDelivered, why);
-  noteLoss(member, `multicasts ${first} to ${last} failed: ${why}`, outbox);
+  const { multicasts, log, group } = member;
+  noteFailed(multicasts, first, last, maybeDelivered, why);
+  noteLoss(member, `multicasts ${first} to ${last} failed: ${why}`, multicasts);
   log.warn(`multicasts ${first} to ${last} of '${group}' failed: ${why}. ${resendRemedy}`);
 }
 
 /** Queues the unsent multicasts of the previous membership in this incarnation ahead of those buffered since. */
-export function carryAcrossJoin(member: LocalMember): void {
-  const { outbox, host, merging } = member;
+export function requeueAcrossJoin(member: LocalMember): void {
+  const { multicasts, host, merging } = member;
   const { held } = member.sending;
   const before = lastBeforeHeld(member);
-  const left = () => neverSent(member, outbox.accepted + 1, before, host.incarnation.id);
+  const left = () => neverSent(member, multicasts.accepted + 1, before, host.incarnation.id);
   if (merging && member.phase.kind === 'merging') {
-    const ofUser = new Set(outbox.waiting.between(1, outbox.last).map(({ number }) => number));
+    const ofUser = new Set(multicasts.waiting.between(1, multicasts.last).map(({ number }) => number));
     const kept = held.filter((event) => isMulticast(event) && (event.ask !== undefined || ofUser.has(event.message)));
-    member.sending.replaceHeld(behindPlaceholder(member, merging, outbox, [...left(), ...kept]));
-  } else if (Math.max(outbox.accepted, outbox.unsent) < before)
-    member.sending.replaceHeld(moveAll(member, outbox, [...left(), ...held]));
+    member.sending.replaceHeld(behindPlaceholder(member, merging, multicasts, [...left(), ...kept]));
+  } else if (Math.max(multicasts.accepted, multicasts.unsent) < before)
+    member.sending.replaceHeld(moveAll(member, multicasts, [...left(), ...held]));
 }
 
 /**
- * Moves the unsent multicasts from the outbox of the former incarnation to that of the new one. If the actor has a
+ * Moves the unsent multicasts from the former incarnation to the new one. If the actor has a
  * `restore`, that function gets these messages instead.
  */
-export function carryOver(member: LocalMember, former: Outbox, node: NodeId): NodeEvent[] {
+export function requeueUnsent(member: LocalMember, former: OwnMulticasts, node: NodeId): NodeEvent[] {
   const isCurrent = member.host.members.get(member.group) === member;
-  const before = isCurrent ? former.accepted : lastBeforeHeld({ ...member, outbox: former });
+  const before = isCurrent ? former.accepted : lastBeforeHeld({ ...member, multicasts: former });
   if (member.merging && isCurrent)
     return behindPlaceholder(member, member.merging, former, neverSent(member, before + 1, former.last, node, former));
   const isRestored = member.behavior.restore !== undefined && isCurrent;
@@ -98,17 +98,17 @@ export function carryOver(member: LocalMember, former: Outbox, node: NodeId): No
  * told that these multicasts have failed.
  */
 export function giveUp(member: LocalMember, why: string): void {
-  const { host, outbox, group, log } = member;
+  const { host, multicasts, group, log } = member;
   const isCurrent = host.members.get(group) === member;
   const next = isCurrent ? host.members.successors.get(group) : undefined;
-  const from = isCurrent ? outbox.accepted : lastBeforeHeld(member);
-  const to = next ? lastBeforeHeld(next) : outbox.last;
-  const count = outbox.waiting.countBetween(from + 1, to);
-  for (const { number } of outbox.waiting.between(from + 1, to)) failUnsent(outbox, number, why);
+  const from = isCurrent ? multicasts.accepted : lastBeforeHeld(member);
+  const to = next ? lastBeforeHeld(next) : multicasts.last;
+  const count = multicasts.waiting.countBetween(from + 1, to);
+  for (const { number } of multicasts.waiting.between(from + 1, to)) failUnsent(multicasts, number, why);
   if (count > 0) log.warn(`${count} multicasts of '${group}' were never sent: ${why}. ${resendRemedy}`);
   for (const event of member.sending.takeHeld()) {
     if (!isMulticast(event)) continue;
-    failUnsent(outbox, event.message, why);
+    failUnsent(multicasts, event.message, why);
     if (!event.ask) continue;
     endRequest(host.incarnation.requests, event.ask.number, { outcome: 'failed', missing: [], maybeDone: false, why });
   }
@@ -120,7 +120,7 @@ export function giveUp(member: LocalMember, why: string): void {
  * failed, and decides.
  */
 export function sendDispatched(member: LocalMember): void {
-  const { actor, log, group, outbox } = member;
+  const { actor, log, group, multicasts } = member;
   const messages = member.life.former?.dispatched ?? [];
   if (messages.length === 0) return;
   log.info(`'${group}' is founded without a call of 'restore': ${messages.length} earlier messages are sent now`);
@@ -133,7 +133,7 @@ export function sendDispatched(member: LocalMember): void {
     }
   }
   // these reads came after the messages, so they wait for them
-  for (const waiter of member.reads.waiting) if (waiter.outbox === outbox) waiter.mark = markSent(outbox);
+  for (const waiter of member.reads.waiting) if (waiter.multicasts === multicasts) waiter.mark = markSent(multicasts);
 }
 
 /**
@@ -145,10 +145,10 @@ function neverSent(
   from: number,
   to: number,
   node: NodeId,
-  former = member.outbox,
-): CarriedMulticast[] {
+  former = member.multicasts,
+): UnsentMulticast[] {
   const { group, log } = member;
-  const events: CarriedMulticast[] = [];
+  const events: UnsentMulticast[] = [];
   for (const { number, payload, kind } of former.waiting.between(from, to)) {
     try {
       const bytes = renewed(member, payload, node);
@@ -170,37 +170,38 @@ function neverSent(
 function behindPlaceholder(
   member: LocalMember,
   merging: Merging,
-  former: Outbox,
+  former: OwnMulticasts,
   events: readonly NodeEvent[],
 ): NodeEvent[] {
   const { group } = member;
   const payload = new Uint8Array(0);
-  const place: CarriedMulticast = { kind: 'multicast', group, message: 0, payload, order: 'total', uniform: false };
+  const place: UnsentMulticast = { kind: 'multicast', group, message: 0, payload, order: 'total', uniform: false };
   const flushes = [...member.flushes.pending.keys()].map((token) => ({ kind: 'flush', group, token }) as const);
   stopWaiting(member, merging);
   return moveAll(member, former, [place, ...events, ...flushes]);
 }
 
-/** Gives the events new numbers in the member's current outbox. */
-function moveAll(member: LocalMember, former: Outbox, events: readonly NodeEvent[]): NodeEvent[] {
-  const { outbox } = member;
+/** Gives the events new numbers among the member's present multicasts. */
+function moveAll(member: LocalMember, former: OwnMulticasts, events: readonly NodeEvent[]): NodeEvent[] {
+  const { multicasts } = member;
   const ofUser = new Set(former.waiting.between(1, former.last).map(({ number }) => number));
   const kept = new Map([...former.kept].map(({ number, message }) => [number, message]));
   const moved: Moved[] = [];
   // within one incarnation, everything that the core has accepted is stable by now, and the new state includes it
-  const placed = outbox === former ? outbox.accepted : 0;
-  if (outbox === former) closeAll(outbox);
+  const placed = multicasts === former ? multicasts.accepted : 0;
+  if (multicasts === former) closeAll(multicasts);
   const told = events.map((event) => {
     if (!isMulticast(event)) return event;
     const { message: old, payload, order, uniform } = event;
     const kind = classOf(order, uniform);
-    const message = renumber(former, old, outbox, payload.length, kind);
-    if (ofUser.has(old)) outbox.waiting.add(message, payload, kind);
-    if (kept.has(old)) outbox.kept.push({ number: message, message: kept.get(old) });
+    const message = renumber(former, old, multicasts, payload.length, kind);
+    if (ofUser.has(old)) multicasts.waiting.add(message, payload, kind);
+    if (kept.has(old)) multicasts.kept.push({ number: message, message: kept.get(old) });
     moved.push({ old, message, kind });
     return { ...event, message };
   });
-  for (const waiter of member.reads.waiting) if (waiter.outbox === former) moveRead(waiter, outbox, moved, placed);
+  for (const waiter of member.reads.waiting)
+    if (waiter.multicasts === former) moveRead(waiter, multicasts, moved, placed);
   return told;
 }
 
@@ -216,7 +217,7 @@ interface Moved {
  * of its own. If the core never accepted that marker and it is not among the moved ones, the read stays behind, and
  * fails.
  */
-function moveRead(waiter: Waiter, outbox: Outbox, moved: readonly Moved[], placed: number): void {
+function moveRead(waiter: Waiter, multicasts: OwnMulticasts, moved: readonly Moved[], placed: number): void {
   if (waiter.marker <= placed) waiter.marker = 0;
   else {
     const marker = moved.find(({ old }) => old === waiter.marker);
@@ -226,5 +227,5 @@ function moveRead(waiter: Waiter, outbox: Outbox, moved: readonly Moved[], place
   waiter.mark = waiter.mark.map(
     (last, kind) => moved.findLast((one) => one.kind === kind && one.old <= last)?.message ?? 0,
   );
-  waiter.outbox = outbox;
+  waiter.multicasts = multicasts;
 }

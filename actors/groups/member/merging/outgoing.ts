@@ -37,7 +37,7 @@ export function abandonComponent(member: LocalMember, merging: Merging): void {
     reportLoss(member, one, `this member ends before that${others}`);
   }
   merging.carried = [];
-  for (const outbox of merging.outboxes.splice(0)) failRest(outbox, 'its member has ended');
+  for (const multicasts of merging.formerMulticasts.splice(0)) failRest(multicasts, 'its member has ended');
   const missing = view?.missing ?? [];
   if (hasState && view?.primary && view.members.length === 1 && missing.length > 0) {
     const who = `${missing.join(', ')} ${missing.length === 1 ? 'is' : 'are'} missing`;

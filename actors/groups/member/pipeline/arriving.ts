@@ -45,16 +45,16 @@ function takeNotice(member: LocalMember, { notice, from }: GroupItem & { kind: '
 export function noteArrival(member: LocalMember, item: GroupItem): void {
   if (item.kind === 'deliveries') noteMessagesOfUsers(member, item);
   // `queueLengthMax` counts the multicasts that the core has not accepted yet
-  else if (item.kind === 'progress') noteAccepted(member.outbox, item.accepted);
-  else if (item.kind === 'failed') noteAccepted(member.outbox, item.first - 1 + item.maybeDelivered);
+  else if (item.kind === 'progress') noteAccepted(member.multicasts, item.accepted);
+  else if (item.kind === 'failed') noteAccepted(member.multicasts, item.first - 1 + item.maybeDelivered);
   // a partition has healed: the core accepts no more multicasts until the member has rejoined
   else if (item.kind === 'heal') advance(member, { kind: 'heal' });
 }
 
 /** False for a progress report that changes nothing for the actor. Dropping the report saves a batch. */
-export function isForActor({ outbox, replica }: LocalMember, item: GroupItem): boolean {
+export function isForActor({ multicasts, replica }: LocalMember, item: GroupItem): boolean {
   if (item.kind !== 'progress') return true;
-  return item.stable > outbox.stable || (replica.comparing.omissions?.toTell.size ?? 0) > 0;
+  return item.stable > multicasts.stable || (replica.comparing.omissions?.toTell.size ?? 0) > 0;
 }
 
 /**

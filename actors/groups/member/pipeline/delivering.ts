@@ -41,7 +41,7 @@ export function senderOf(member: LocalMember, item: Delivery): ViewMember {
 
 /** Calls the user's function with a new context, and returns its result. The call stays open until it is committed. */
 export function callFunction(member: LocalMember, item: Delivery, message: unknown, from: ViewMember): unknown {
-  const sender = item.from.id === member.outbox.node ? member.outbox.senders.get(item.message) : undefined;
+  const sender = item.from.id === member.multicasts.node ? member.multicasts.senders.get(item.message) : undefined;
   const ctx = contextOf(member, item, from, item.mine, sender);
   if (member.host.observers.tracing) return callInSpan(member, item, message, ctx);
   return call(member, member.behavior.f, member.replica.state, message, ctx);
@@ -103,13 +103,16 @@ export function markApplied(member: LocalMember, item: Delivery): void {
   }
   if (member.merging && isInternal(item))
     member.host.incarnation.trace?.record({ e: 'internal', g: member.group, id: `${item.from.id}:${item.message}` });
-  const outbox = ownOutbox(member, item);
-  if (outbox) noteDelivered(outbox, item.message, classOf(item.order, item.uniform), item.position);
+  const multicasts = ownMulticastsWith(member, item);
+  if (multicasts) noteDelivered(multicasts, item.message, classOf(item.order, item.uniform), item.position);
 }
 
-/** The outbox of a multicast of this node; undefined for those of others. */
-function ownOutbox({ outbox, merging }: LocalMember, { from }: Delivery): LocalMember['outbox'] | undefined {
-  if (from.id === outbox.node) return outbox;
-  const former = merging?.outboxes[0];
+/** The own multicasts among which this one is; undefined if another node has sent it. */
+function ownMulticastsWith(
+  { multicasts, merging }: LocalMember,
+  { from }: Delivery,
+): LocalMember['multicasts'] | undefined {
+  if (from.id === multicasts.node) return multicasts;
+  const former = merging?.formerMulticasts[0];
   return from.id === former?.node ? former : undefined;
 }

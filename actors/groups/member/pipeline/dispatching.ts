@@ -8,7 +8,7 @@ import { noteDrop } from '../answering/flushes.js';
 /** Multicasts the message in the group's order, and remembers who has sent it, for `ctx.sender`. */
 export function sendDispatch(member: LocalMember, message: unknown, sender: unknown): void {
   const number = send(member, message, member.settings.order, false, true);
-  if (sender !== undefined && !(sender instanceof Nobody)) member.outbox.senders.set(number, sender);
+  if (sender !== undefined && !(sender instanceof Nobody)) member.multicasts.senders.set(number, sender);
 }
 
 /** Backpressure: queues a copy of the message until a slow target has caught up with the group's `ctx.send` calls. */

@@ -117,7 +117,7 @@ function takeChunkOfState(member: LocalMember, item: GroupItem & { kind: 'state'
 function takeRestart(member: LocalMember, undelivered: Undelivered): void {
   const why = 'its node was excluded and has begun a new life';
   if (!member.merging) rememberFormer(member, undelivered);
-  for (const outbox of member.merging?.outboxes.splice(0, 1) ?? []) failRest(outbox, why);
+  for (const multicasts of member.merging?.formerMulticasts.splice(0, 1) ?? []) failRest(multicasts, why);
   noteAway(member);
   // ends also the flushes that began since: they are about deliveries of the incarnation that is over
   catchUp(member, why);

@@ -9,7 +9,7 @@
 import type { Deliveries } from '../../../../lib/events.js';
 import { isDiscarding } from '../../../../lib/member-phase.js';
 import { isShared } from '../../../storage/codec/pool.js';
-import { Marker } from '../../../storage/codec/wire-format.js';
+import { FirstByte } from '../../../storage/codec/wire-format.js';
 import type { Member as ViewMember } from '../../types/views.js';
 import { callTrusted, isPromise } from '../../host/callbacks/calls.js';
 import type { LocalMember } from '../../host/local-member.js';
@@ -22,11 +22,11 @@ import { failItem, failIfRejected, leaveOutUnreadable } from './failing.js';
 export function isRun(member: LocalMember, among: Deliveries): boolean {
   if (among.request !== null || member.merging || !member.calls.isTrusted) return false;
   if (member.replica.view?.members[among.fromRank] === undefined) return false;
-  return (member.outbox.senders.size === 0 || among.from.id !== member.outbox.node) && goesOn(member, among);
+  return (member.multicasts.senders.size === 0 || among.from.id !== member.multicasts.node) && goesOn(member, among);
 }
 
 function goesOn(member: LocalMember, { bytes, start, end }: Deliveries): boolean {
-  return start < end && bytes[start] !== Marker.internal && !isDiscarding(member);
+  return start < end && bytes[start] !== FirstByte.internal && !isDiscarding(member);
 }
 
 /**
@@ -46,11 +46,11 @@ export function applyRun(member: LocalMember, among: Deliveries, most: number): 
     let message: unknown;
     try {
       try {
-        if (shared && bytes[start] === Marker.raw)
+        if (shared && bytes[start] === FirstByte.raw)
           message = new Uint8Array(shared, offset + start + 1, end - start - 1);
         else {
           message = decodePayload(member, item);
-          if (replica.structures && bytes[start] === Marker.raw && isShared(bytes)) {
+          if (replica.structures && bytes[start] === FirstByte.raw && isShared(bytes)) {
             shared = bytes.buffer;
             offset = bytes.byteOffset;
           }

@@ -144,7 +144,7 @@ export function takeVerdicts(member: LocalMember, item: Delivery): void {
     if (id === allEarlier) abstain(member, item, view);
     else takeVerdict(member, item, id, { view, verdict, isFifo });
   }
-  if (item.from.id === member.outbox.node) omissions.isTelling = false;
+  if (item.from.id === member.multicasts.node) omissions.isTelling = false;
   tellVerdicts(member);
 }
 

@@ -1,5 +1,5 @@
 /**
- * Receipts, memos, failed journals and failed letters are known by ids. A *back reference*, stored as `back reference`, is a key of `Rows.items` by which the removal
+ * Receipts, memos, failed journals and failed letters are known by ids. A *back reference*, stored as `lead`, is a key of `Rows.items` by which the removal
  * of an object finds one: the object's tag, a time, the table and the id. The coordinator makes it, so old logs have none.
  *
  * Invariant: a back reference is in `items` exactly while its row names it.

@@ -3,7 +3,7 @@ import { bisect } from '../../../../lib/sorted-list.js';
 import type { FrozenTablet, TabletData } from '../tablet-types.js';
 import type { Change, FrozenVolume, KeyRange, Packed, Page, Row, Summary } from '../volume.js';
 import { summaryOf } from '../volumes/summary.js';
-import { type Layers, mergedPage } from './pages.js';
+import { type PageSources, mergedPage } from './pages.js';
 import { rowSize } from './weights.js';
 
 /** A page ends with the row that takes it beyond this size. */
@@ -33,7 +33,7 @@ export class Frozen implements FrozenTablet {
   }
 
   async rows(range: KeyRange, most: number): Promise<Page<Row>> {
-    const layers: Layers<Row> = {
+    const layers: PageSources<Row> = {
       keyOf: ([key]) => key,
       below: (part) => this.volume?.rows(part, most),
       above: (part, count) => this.#changedRows(part, count),

@@ -31,7 +31,7 @@ export interface Span {
 }
 
 /** What a load needs. */
-export interface Pins {
+export interface NeededRows {
   readonly keys: string[];
   readonly spans: Span[];
 }
@@ -132,7 +132,7 @@ export class KnownRows {
   }
 
   /** Forgets entries that were not used since the last sweep, until so many bytes are free or it has passed the last. */
-  sweep(bytes: number, loads: Iterable<Pins>, changes: ReadonlyMap<string, unknown>): void {
+  sweep(bytes: number, loads: Iterable<NeededRows>, changes: ReadonlyMap<string, unknown>): void {
     const goal = this.bytes - bytes;
     const pinned = this.#pinnedBy(loads);
     let entry = this.#ceiling(this.#hand);
@@ -144,7 +144,7 @@ export class KnownRows {
   }
 
   /** A gap is known only with the entries at both its ends. */
-  #pinnedBy(loads: Iterable<Pins>): Set<Entry> {
+  #pinnedBy(loads: Iterable<NeededRows>): Set<Entry> {
     const pinned = new Set<Entry>();
     const pin = (low: string, high: string | undefined): void => {
       let entry = this.#entries.get(low) ?? this.#sorted.floor(low) ?? this.#sorted.after(low);

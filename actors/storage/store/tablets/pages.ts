@@ -2,7 +2,7 @@
 import { type KeyRange, type Page, restOf } from '../volume.js';
 
 /** The two sources of a page. */
-export interface Layers<Item> {
+export interface PageSources<Item> {
   keyOf(item: Item): string;
   /** Undefined without a volume. */
   below(range: KeyRange): Promise<Page<Item>> | undefined;
@@ -12,7 +12,7 @@ export interface Layers<Item> {
 }
 
 /** The first page of a range. */
-export async function mergedPage<Item>(layers: Layers<Item>, range: KeyRange, most: number): Promise<Page<Item>> {
+export async function mergedPage<Item>(layers: PageSources<Item>, range: KeyRange, most: number): Promise<Page<Item>> {
   const { items, isLast } = (await layers.below(range)) ?? { items: [], isLast: true };
   const last = isLast ? undefined : layers.keyOf(items.at(-1) as Item);
   const read = last === undefined ? range : { ...range, ...(range.reverse ? { from: last } : { to: `${last}\0` }) };

@@ -9,9 +9,9 @@ import type { FrozenTablet, PageRequest, PageRow, Tablet, TabletData, TabletRows
 import type { Change, KeyRange, Packed, Page, Row, Volume, VolumeName } from '../volume.js';
 import { PageAcross } from './across.js';
 import { Frozen } from './frozen.js';
-import { KnownRows, type Pins, type Span } from './known-rows.js';
+import { KnownRows, type NeededRows, type Span } from './known-rows.js';
 import { Misses } from './misses.js';
-import { type Layers, mergedPage } from './pages.js';
+import { type PageSources, mergedPage } from './pages.js';
 import { changeBytes, detached, rowSize, rowWeight } from './weights.js';
 
 /** A load's first read of a range takes so many rows. Each further one takes twice as many, up to the maximum. */
@@ -35,7 +35,7 @@ export interface Home {
 }
 
 /** One run of a dry run. */
-interface DryRun extends Pins {
+interface DryRun extends NeededRows {
   /** Its writes go to the known rows. This has what they have replaced. */
   readonly undo: (readonly [string, Packed | null | undefined])[];
   readonly most: number;
@@ -45,7 +45,7 @@ interface DryRun extends Pins {
 /** A load whose result has not settled. It has no pins if its dry run has not run. */
 interface Load {
   readonly dryRun: () => unknown;
-  pins: Pins | undefined;
+  pins: NeededRows | undefined;
 }
 
 /** The one implementation of {@link Tablet}. */
@@ -144,7 +144,7 @@ export class CachedTablet implements Tablet {
 
   async keys(range: KeyRange, most: number): Promise<Page<string>> {
     const { base, changes } = this.data;
-    const layers: Layers<string> = {
+    const layers: PageSources<string> = {
       keyOf: (key) => key,
       below: (part) => base && this.home.volume(this.data.base ?? base).keys(part, Math.max(most, rowsMin)),
       above: (part, count) => this.#known.keys(part, count),

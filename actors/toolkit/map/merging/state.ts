@@ -2,7 +2,7 @@
 import type { Packed } from '../../../storage/codec/packed.js';
 import { dueMax, nextStamp, rowsOf, type Saved } from '../../link/machine.js';
 import { StoredEntry, type EntryMessage } from '../entry.js';
-import { type KeyChange, MapState, type MapOp, type MapTurn } from '../state.js';
+import { type KeyChange, MapState, type MapOp, type MapMachineContext } from '../state.js';
 import { choose, type MergeCandidate, type Combine, inheritedMax, keepsVersion } from './choosing.js';
 import { Deletions } from './deletions.js';
 import { Knowledge, type WriteOrigin, untouched, type WriteId } from './knowledge.js';
@@ -39,7 +39,7 @@ export class PartitionableMap extends MapState {
     this.rule = ruleOf(combine);
   }
 
-  override apply(op: MapOp, session: string, turn: MapTurn): unknown {
+  override apply(op: MapOp, session: string, turn: MapMachineContext): unknown {
     const { version } = this;
     this.#kind = op[0];
     this.#id = this.knowledge.next(session);
@@ -52,7 +52,7 @@ export class PartitionableMap extends MapState {
     return result;
   }
 
-  override drop(sessions: ReadonlySet<string>, turn: MapTurn): void {
+  override drop(sessions: ReadonlySet<string>, turn: MapMachineContext): void {
     super.drop(sessions, turn);
     for (const session of sessions) this.knowledge.open.delete(session);
     this.knowledge.tidy(this.#allOrigins());
@@ -64,7 +64,7 @@ export class PartitionableMap extends MapState {
   }
 
   /** Takes in the state of another side. Yields between steps, and asks for a turn for each. */
-  *merge(other: this, nextTurn: () => MapTurn): Iterable<void> {
+  *merge(other: this, nextTurn: () => MapMachineContext): Iterable<void> {
     this.version = Math.max(this.version, other.version);
     this.isSeeded ||= other.isSeeded;
     let [turn, count] = [nextTurn(), 0];
@@ -105,18 +105,24 @@ export class PartitionableMap extends MapState {
     else this.deletions.add(...row);
   }
 
-  protected override put(key: string, data: Packed, end: number, old: StoredEntry | undefined, turn: MapTurn): void {
+  protected override put(
+    key: string,
+    data: Packed,
+    end: number,
+    old: StoredEntry | undefined,
+    turn: MapMachineContext,
+  ): void {
     this.#setOrigin(key, this.#nextOrigin(key, turn));
     super.put(key, data, end, old, turn);
   }
 
-  protected override remove(entry: StoredEntry, why: KeyChange[0], turn: MapTurn): void {
+  protected override remove(entry: StoredEntry, why: KeyChange[0], turn: MapMachineContext): void {
     this.origins.delete(entry.key);
     super.remove(entry, why, turn);
   }
 
   /** Neither a touch nor an initial entry may undo a write of another side. */
-  #nextOrigin(key: string, { time }: MapTurn): WriteOrigin {
+  #nextOrigin(key: string, { time }: MapMachineContext): WriteOrigin {
     const [kind, id] = [this.#kind, this.#id];
     const base = kind === 'add' || kind === 'touch' ? this.origins.get(key) : undefined;
     const at = kind === 'seed' ? 0 : nextStamp(this.version, time);
@@ -132,7 +138,7 @@ export class PartitionableMap extends MapState {
     yield* entries.keys();
   }
 
-  #mergeKey(key: string, other: this, turn: MapTurn): void {
+  #mergeKey(key: string, other: this, turn: MapMachineContext): void {
     const old = this.entries.get(key);
     const [own, theirs] = [this.#claim(key, other, turn), other.#claim(key, this, turn)];
     const winner = choose(key, own, theirs, this.#combine);
@@ -144,7 +150,7 @@ export class PartitionableMap extends MapState {
     this.adopt(new StoredEntry(key, data, keeps ? version : this.#nextVersion(turn), expiresAt), old, turn);
   }
 
-  #claim(key: string, { knowledge }: this, { time }: MapTurn): MergeCandidate | undefined {
+  #claim(key: string, { knowledge }: this, { time }: MapMachineContext): MergeCandidate | undefined {
     const entry = this.entries.get(key);
     if (entry && entry.expiresAt > 0 && entry.expiresAt <= time) return undefined;
     const origin = entry ? this.origins.get(key) : this.deletions.unseenBy(knowledge, key);
@@ -158,7 +164,7 @@ export class PartitionableMap extends MapState {
     this.deletions.forget(key);
   }
 
-  #nextVersion({ time }: MapTurn): number {
+  #nextVersion({ time }: MapMachineContext): number {
     return (this.version = nextStamp(this.version, time));
   }
 

@@ -16,7 +16,7 @@ import { checkedRange } from './range.js';
 export const usualLimit = 100;
 
 /** What queries need of their gateway. */
-export interface QueriesHost {
+export interface QueriesServices {
   readonly env: Environment;
   readonly exposures: ReadonlyMap<string, Exposure>;
   readonly onChangedIn: ChangeWarner;
@@ -31,11 +31,11 @@ export interface Asked {
 }
 
 /** Rejects with a {@link Problem}, or with the failure of a rule. */
-export async function admitQuery(host: QueriesHost, { user, name, key, args }: Asked): Promise<Query> {
+export async function admitQuery(services: QueriesServices, { user, name, key, args }: Asked): Promise<Query> {
   const [query, options = {}] = args;
   if (typeof query !== 'string' || typeof options !== 'object' || !options || Array.isArray(options) || args.length > 2)
     throw new Problem('bad-request', 'give a query and its options, such as ["mine",{"limit":20}]');
-  const exposure = host.exposures.get(name);
+  const exposure = services.exposures.get(name);
   const rules = exposure?.queries.get(query);
   if (!exposure || !rules) throw new Problem('not-found', `${quoted(name)} has no query ${quoted(query)}`);
   const title = `the query ${quoted(query)} of ${name}`;
@@ -51,14 +51,14 @@ export async function admitQuery(host: QueriesHost, { user, name, key, args }: A
   } catch (error) {
     if (input === undefined) throw new InvalidOption(`the range of ${title} is wrong: ${(error as Error).message}`);
     // the slip may be the rule's, and the bounds are not for the client to see
-    host.env.warn(
+    services.env.warn(
       `gateway input of ${title}`,
       `${title} has refused an input: ${summaryOf(error)}; let its schema refuse such input, or mend its range`,
     );
     throw new Problem('invalid', `this input makes no key for ${title}: give a shorter or well-formed one`);
   }
 
-  const gateways = GatewayGroup.of(host.env.system);
+  const gateways = GatewayGroup.of(services.env.system);
   // equal cursors for two inputs would tell that no hidden key lies between them
   const owner = JSON.stringify([name, exposure.spawnedAs, { input }, query, user.id], inOneOrder);
   const range = { ...bounds, cursor: cursor && (opened(await gateways.secret(), owner, cursor) ?? '') };
@@ -71,10 +71,10 @@ export async function admitQuery(host: QueriesHost, { user, name, key, args }: A
     );
   }
   const seal = async (plain: string): Promise<string> => sealed(await gateways.secret(), owner, plain);
-  const warn = host.onChangedIn(title);
+  const warn = services.onChangedIn(title);
   // a key may be a secret
   const onHidden = (error: unknown): void =>
-    host.env.error(
+    services.env.error(
       `gateway ${title}`,
       `${title} hides an object for which watch has failed: ${stackOf(thrownOf(error))}`,
     );

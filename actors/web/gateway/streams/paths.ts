@@ -8,7 +8,7 @@ import { checkedArray, decodedIfValid, parsed, split } from '../input.js';
 import { jsonOf } from '../json.js';
 import { Problem, quoted } from '../problem.js';
 import type { Topic } from './feeds.js';
-import type { StreamsHost } from './services.js';
+import type { StreamsServices } from './services.js';
 
 const argumentLengthMax = 8192;
 
@@ -34,7 +34,7 @@ export class Target implements Path, Topic {
   constructor(
     path: Path,
     readonly exposure: Exposure,
-    private readonly host: StreamsHost,
+    private readonly services: StreamsServices,
   ) {
     this.path = path.path;
     this.name = path.name;
@@ -53,8 +53,8 @@ export class Target implements Path, Topic {
 
   /** Warns once of a value that JSON changes. */
   jsonOf(value: unknown): string {
-    const { rule, name, host } = this;
-    return jsonOf(value, (what) => host.onChangedIn(rule === 'watch' ? name : `the ${rule} of ${name}`)(what));
+    const { rule, name, services } = this;
+    return jsonOf(value, (what) => services.onChangedIn(rule === 'watch' ? name : `the ${rule} of ${name}`)(what));
   }
 }
 
@@ -70,12 +70,12 @@ export function pathIn(text: string): Path {
 }
 
 /** Throws a {@link Problem} unless the program has exposed it. */
-export function targetOf(host: StreamsHost, path: Path): Target {
+export function targetOf(services: StreamsServices, path: Path): Target {
   const { name, rule } = path;
-  const exposure = host.exposures.get(name);
+  const exposure = services.exposures.get(name);
   const lack = rule === 'watch' ? 'cannot be read or watched' : `is not exposed with the rule '${rule}'`;
   if (!exposure?.rules[rule]) throw new Problem('not-found', `${quoted(name)} ${lack}`);
-  return new Target(path, exposure, host);
+  return new Target(path, exposure, services);
 }
 
 /** The percent-encoded JSON in the path of a range or a page. Throws a {@link Problem}. */

@@ -7,7 +7,7 @@ import type { LookUps } from '../look-ups.js';
 import type { Problem } from '../problem.js';
 
 /** Its settings and its services. */
-export interface StreamsHost {
+export interface StreamsServices {
   readonly env: Environment;
   readonly exposures: ReadonlyMap<string, Exposure>;
   readonly limits: Limits;

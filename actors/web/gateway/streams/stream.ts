@@ -26,7 +26,7 @@ export interface Part {
 }
 
 /** What the request and the gateway say about a stream. The times are milliseconds of `performance.now`. */
-export interface Terms {
+export interface StreamSettings {
   readonly user: User;
   readonly share: Share;
   /** The header `Last-Event-ID`: what the client has already. */
@@ -56,7 +56,7 @@ export class Stream {
 
   constructor(
     private readonly sink: Sink,
-    readonly terms: Terms,
+    readonly terms: StreamSettings,
   ) {
     sink.onDrain = () => this.#catchUp();
   }

@@ -8,7 +8,7 @@ import { addressedIn, pathsIn, valuesIn } from '../input.js';
 import { peersOf } from '../peers/peers.js';
 import { Problem, quoted, unavailable } from '../problem.js';
 import type { Sink } from '../sink.js';
-import type { StreamsHost } from './services.js';
+import type { StreamsServices } from './services.js';
 import { Lease } from './lease.js';
 import { type Path, pathIn, targetOf } from './paths.js';
 import { entryOf, idOfPage, topicOf, valueBytesMax } from './presence.js';
@@ -30,20 +30,20 @@ export class Streams {
   #timer: NodeJS.Timeout | undefined;
 
   constructor(
-    private readonly host: StreamsHost,
+    private readonly services: StreamsServices,
     private readonly budget: Budget,
   ) {
-    this.#subscriber = new Subscriber(host, new Share(budget, this));
+    this.#subscriber = new Subscriber(services, new Share(budget, this));
   }
 
   /** Rejects with a {@link Problem} if no stream begins. */
   async serve(visit: Visit, admission: Admission): Promise<void> {
     const { exchange, user } = visit;
-    const { limits, problemOf } = this.host;
+    const { limits, problemOf } = this.services;
     // a link must not send its user's stream elsewhere
     const via = exchange.method === 'POST' ? wordIn(exchange, 'via') : undefined;
     const ended = via && wordIn(exchange, 'end');
-    if (ended) return exchange.answer(void peersOf(this.host.env).rides.end(via, ended));
+    if (ended) return exchange.answer(void peersOf(this.services.env).rides.end(via, ended));
     const isV2 = valuesIn(exchange.query, 'v').includes('2');
     const self = idOfPage(user, (isV2 && wordIn(exchange, 'page')) || randomUUID());
     const since = performance.now();
@@ -60,7 +60,7 @@ export class Streams {
     try {
       if (!isV2) share.take('subscriptions', paths.length);
       share.take('bytes', paths.length * subscriptionBytes + (via ? visit.share.bytes : 0));
-      if (!this.host.isAble()) throw unavailable();
+      if (!this.services.isAble()) throw unavailable();
       sink = via ? await this.#ride(exchange, via, isPresent) : exchange.stream();
     } catch (error) {
       share.release();
@@ -80,12 +80,12 @@ export class Streams {
   /** Changes a page's entry. The body has the page and the entry, as the request for its stream has them. */
   async setPresence(visit: Visit, name: string): Promise<void> {
     const { exchange, user } = visit;
-    const { env, limits, lookUps } = this.host;
+    const { env, limits, lookUps } = this.services;
     const { key, args } = await addressedIn(visit, limits);
     const [page, argument] = await args();
     if (typeof page !== 'string' || typeof argument !== 'string')
       throw new Problem('bad-request', 'give the page and its entry, such as ["tab-7", "2.[true]"]');
-    const target = targetOf(this.host, {
+    const target = targetOf(this.services, {
       path: `${name}:presence/${key ?? ''}`,
       name,
       rule: 'presence',
@@ -100,7 +100,7 @@ export class Streams {
 
   /** A gateway that is cut off would show old states, so it sends its clients away. */
   poll(): void {
-    const [now, isAble] = [performance.now(), this.host.isAble()];
+    const [now, isAble] = [performance.now(), this.services.isAble()];
     for (const stream of this.#streams) {
       if (!isAble) stream.end();
       stream.poll(now, this.#pollMillis);
@@ -114,12 +114,12 @@ export class Streams {
   }
 
   get #pollMillis(): number {
-    const { streamMillis, heartbeatMillis } = this.host.limits;
+    const { streamMillis, heartbeatMillis } = this.services.limits;
     return Math.min(1000, streamMillis, heartbeatMillis) / 4;
   }
 
   async #pathsOf({ exchange, share }: Visit, isV2: boolean): Promise<Path[]> {
-    const { limits } = this.host;
+    const { limits } = this.services;
     const { subscriptionsMax, bodyBytesMax } = limits;
     const isGet = exchange.method === 'GET';
     const bytesMax = bodyBytesMax + (isV2 ? subscriptionsMax * pathBytesMax : 0);
@@ -136,7 +136,7 @@ export class Streams {
   async #ride(exchange: Exchange, via: string, isPresent: boolean): Promise<Sink> {
     const ride = wordIn(exchange, 'ride');
     if (!ride) throw new Problem('bad-request', 'via needs ride or end');
-    const sink = await peersOf(this.host.env).rides.open(via, ride, isPresent);
+    const sink = await peersOf(this.services.env).rides.open(via, ride, isPresent);
     if (!sink) throw unavailable();
     exchange.answer(undefined);
     return sink;
@@ -144,10 +144,10 @@ export class Streams {
 
   #greet(stream: Stream, self: string, carries: boolean): void {
     const { isV2, beatMillis } = stream.terms;
-    const { rides } = peersOf(this.host.env);
+    const { rides } = peersOf(this.services.env);
     const offer = carries && rides.isReachable ? rides.offer(stream) : undefined;
     if (offer) stream.add({ catchUp: () => offer.drained(), stop: () => offer.close(stream.isRenewed) });
-    const hello = { server: this.host.name, ...(isV2 && { beat: beatMillis, self, address: offer?.address }) };
+    const hello = { server: this.services.name, ...(isV2 && { beat: beatMillis, self, address: offer?.address }) };
     stream.write(`retry: 500\nevent: hello\ndata: ${JSON.stringify(hello)}\n\n`);
   }
 

@@ -9,7 +9,7 @@ import { Windows } from '../queries/windows.js';
 import { EventSubscription } from './events.js';
 import { Feed, type Topic } from './feeds.js';
 import { Bases } from './frames.js';
-import type { StreamsHost } from './services.js';
+import type { StreamsServices } from './services.js';
 import { LivePage } from './live-page.js';
 import { argumentsIn, type Path, type Target, targetOf } from './paths.js';
 import { entryOf, listOf, topicOf } from './presence.js';
@@ -31,13 +31,14 @@ export class Subscriber {
 
   /** `share` is for what all subscriptions have in common. */
   constructor(
-    private readonly host: StreamsHost,
+    private readonly services: StreamsServices,
     share: Share,
   ) {
-    this.#windows = new Windows(host.env.codec);
+    this.#windows = new Windows(services.env.codec);
     this.#bases = new Bases(share);
     // joining the other gateways takes a view change, for which no page should wait
-    if ([...host.exposures.values()].some(({ rules }) => rules.presence)) void peersOf(host.env).board.entries('');
+    if ([...services.exposures.values()].some(({ rules }) => rules.presence))
+      void peersOf(services.env).board.entries('');
   }
 
   /**
@@ -51,13 +52,13 @@ export class Subscriber {
     for (let tries = 1; !stream.isOver; tries++) {
       const millis = pauseAfter(tries);
       try {
-        const target = targetOf(this.host, path);
+        const target = targetOf(this.services, path);
         if (!isCounted) share.take('subscriptions', 1);
         isCounted = true;
         if (path.rule === 'queries') return await this.#beginPage(stream, path, tries > 1);
         await target.exposure.admit(user, path.key);
-        const entry = path.rule === 'presence' && (await entryOf(target, user, self, this.host.limits.depthMax));
-        const topic = path.rule === 'collections' ? await rangeOf(target, this.host.limits.depthMax) : target;
+        const entry = path.rule === 'presence' && (await entryOf(target, user, self, this.services.limits.depthMax));
+        const topic = path.rule === 'collections' ? await rangeOf(target, this.services.limits.depthMax) : target;
         if (entry && !stream.isOver) await this.#enter(stream, target, entry);
         if (!stream.isOver) this.#begin(stream, target, topic, tries > 1);
         return;
@@ -69,13 +70,13 @@ export class Subscriber {
         if (!mayPass || !mayWait) return stream.fail(path.path, problem);
         stream.tell('delayed', { watch: path.path, tries, ...problem.toJSON() });
       }
-      await sleep(this.host.env, millis);
+      await sleep(this.services.env, millis);
     }
   }
 
   /** Shows a page to the others. It may come from a gateway that has shown it newer entries than this one has. */
   async #enter(stream: Stream, target: Target, entry: Entry): Promise<void> {
-    const { board } = peersOf(this.host.env);
+    const { board } = peersOf(this.services.env);
     const release = board.hold(topicOf(target), entry);
     stream.add({ stop: () => release(stream.isRenewed ? lingerMillis.renewed : lingerMillis.usual) });
     await board.catchUp();
@@ -86,22 +87,22 @@ export class Subscriber {
     if (rule === 'events') return stream.add(new EventSubscription(stream, target, target.argument));
     const feed =
       this.#feeds.get(path) ??
-      this.#feedOf(target, rule === 'presence' ? listOf(peersOf(this.host.env).board, topicOf(target)) : topic);
+      this.#feedOf(target, rule === 'presence' ? listOf(peersOf(this.services.env).board, topicOf(target)) : topic);
     stream.add(new ViewSubscription(stream, feed, this.#bases, wasDelayed));
   }
 
   async #beginPage(stream: Stream, path: Path, wasDelayed: boolean): Promise<void> {
-    const { host } = this;
-    const args = argumentsIn(path, host.limits.depthMax);
-    const query = await admitQuery(host, { ...path, user: stream.terms.user, args });
-    const pages = new LivePage(host.env, this.#windows, query, path.path, stream.terms.share);
+    const { services } = this;
+    const args = argumentsIn(path, services.limits.depthMax);
+    const query = await admitQuery(services, { ...path, user: stream.terms.user, args });
+    const pages = new LivePage(services.env, this.#windows, query, path.path, stream.terms.share);
     if (!stream.isOver) stream.add(new ViewSubscription(stream, pages, this.#bases, wasDelayed));
   }
 
   #feedOf({ path, name, key, exposure }: Target, topic: Topic): Feed {
     const onFailure = (error: unknown, failures: number): void => {
       const what = `the watchers of ${exposure.titleOf(key) ?? name} wait, since try ${failures} to read it has failed`;
-      this.host.env.warn(`gateway feed ${name}`, `${what}: ${stackOf(thrownOf(error))}`);
+      this.services.env.warn(`gateway feed ${name}`, `${what}: ${stackOf(thrownOf(error))}`);
     };
     const feed = new Feed(topic, path, { onEmpty: () => this.#feeds.delete(path), onFailure });
     this.#feeds.set(path, feed);

@@ -29,7 +29,7 @@ async function decided(t: ExecutionContext, props?: ObjectProps) {
   void atomic('x', async (ctx, { of }) => {
     await of('y').plain(write);
     ctx.state -= 1;
-    release = hostOf(root.system).members.sendHolds.begin();
+    release = hostOf(root.system).members.relayPauses.begin();
   }).catch(String);
   await domain.advance(300);
   t.is(await domain.until(read(of('x'), Number)), 99);

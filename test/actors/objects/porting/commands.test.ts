@@ -38,7 +38,7 @@ test("a backup's export has a decided transaction and no open one, and can be im
   const calls = ['decided', 'open'].map((key) => desks.of(key).mark());
   await eventually(() => waiting === 2, 'both intents');
   // the participant does not hear of the decision
-  const release = hostOf(system).members.sendHolds.begin();
+  const release = hostOf(system).members.relayPauses.begin();
   gate.resolve(true);
   await eventually(() => library.read(desks.of('decided'), (state) => state > 0), 'the decision');
   await library.backup(system, at('backup'));

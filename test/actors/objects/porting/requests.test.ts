@@ -179,7 +179,7 @@ test('a page shows no open transaction, and waits for a decided one', async (t) 
   desks.of('ann').mark().catch(String);
   await domain.advance(200);
   t.deepEqual(await domain.until(lines()), []);
-  const ends = domain.nodes.map(({ system }) => hostOf(system).members.sendHolds.begin());
+  const ends = domain.nodes.map(({ system }) => hostOf(system).members.relayPauses.begin());
   gate.resolve(true);
   await domain.advance(200);
   const reading = lines();

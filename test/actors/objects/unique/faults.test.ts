@@ -107,7 +107,7 @@ secondTier.serial('no value changes hands while a backup holds the node of its h
   const [key, email, holder] = [await findAt('a'), await findAt('b', lockOf), await findAt('c')];
   await set(holder, email);
   await set(key, 'another');
-  const release = hostOf(domain.node('c').system).members.sendHolds.begin();
+  const release = hostOf(domain.node('c').system).members.relayPauses.begin();
   const drop = of(holder).set();
   await domain.advance(100);
   let isDone = false;

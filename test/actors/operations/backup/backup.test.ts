@@ -63,7 +63,7 @@ secondTier('a send that is pending in a backup arrives once after the restore', 
   const at = pathsOf(t);
   const { system, till, book, sell, sums } = open(t, at('data'));
   await sell();
-  const release = hostOf(system).members.sendHolds.begin();
+  const release = hostOf(system).members.relayPauses.begin();
   await multicast(till, 1).durable;
   t.like(await backup(system, at('copy')), { domain: 'shop', groups: ['book', 'till'] });
   t.is(await read(book, (sum) => sum), 1, 'the end of one hold does not end another');
@@ -82,10 +82,10 @@ secondTier('a send that is pending in a backup arrives once after the restore', 
 test('a held relay transmits nothing', async (t) => {
   const { system, till, sell, sums } = open(t, pathsOf(t)('data'));
   await sell();
-  const release = hostOf(system).members.sendHolds.begin();
+  const release = hostOf(system).members.relayPauses.begin();
   multicast(till, 1);
   const link = () =>
-    [...(memberOf(till).replica.composing.relay?.links.values() ?? [])].find(({ released }) => released === 2);
+    [...(memberOf(till).replica.composing.relay?.progress.values() ?? [])].find(({ released }) => released === 2);
   await eventually(() => link() !== undefined, 'a send that may leave');
   t.like(link(), { sent: 1 });
   release();
@@ -96,13 +96,13 @@ test('a held relay hears no confirmation, and such a send is not applied again',
   const at = pathsOf(t);
   const { system, till, book, hooks, sums } = open(t, at('data'));
   const held = new Promise<() => void>(
-    (resolve) => (hooks.onBooking = () => resolve(hostOf(system).members.sendHolds.begin())),
+    (resolve) => (hooks.onBooking = () => resolve(hostOf(system).members.relayPauses.begin())),
   );
   multicast(till, 1);
   const release = await held;
   await flush(book);
   await backup(system, at('copy'));
-  t.like([...(memberOf(till).replica.composing.relay?.links.values() ?? [])], [{ sent: 1, confirmed: 0 }]);
+  t.like([...(memberOf(till).replica.composing.relay?.progress.values() ?? [])], [{ sent: 1, confirmed: 0 }]);
   release();
   t.deepEqual(await sums(), [1, 1]);
   await restore(at('copy'), at('new'));

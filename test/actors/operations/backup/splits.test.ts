@@ -78,7 +78,7 @@ needing(test.serial, '0.5.0')('a type is packed while the target of its sends is
     await domain.advance(millis);
     domain.node('a').actors.vaults().split(0).catch(String);
     await domain.until(() => stateOf(domain, 'vaults+0of4')?.parting !== undefined);
-    for (const { system } of domain.nodes) hostOf(system).members.sendHolds.begin();
+    for (const { system } of domain.nodes) hostOf(system).members.relayPauses.begin();
     await domain.advance(200);
     const confirmed = [...paid];
     const folder = await lastBackup(t, domain, { without: ['vaults+2of4'] });

@@ -54,10 +54,10 @@ test('commits wait for the last round, unless they are many', async (t) => {
   const { domain, member, commit } = await started(t);
   const release = domain.disk('a').holdSyncs();
   const sentOf = async (count: number): Promise<number> => {
-    const before = member.outbox.last;
+    const before = member.multicasts.last;
     for (let i = 0; i < count; i++) void commit(i % 3);
     await domain.advance(5);
-    return member.outbox.last - before;
+    return member.multicasts.last - before;
   };
   t.deepEqual([await sentOf(3), await sentOf(255), await sentOf(1)], [3, 0, 256]);
   release();

@@ -5,7 +5,7 @@ import { Stage } from './stage.js';
 
 test.serial('no child begins while a backup holds the nodes', async (t) => {
   const stage = await Stage.open(t, 'a', { durable: true });
-  const release = hostOf(stage.domain.node('a').system).members.sendHolds.begin();
+  const release = hostOf(stage.domain.node('a').system).members.relayPauses.begin();
   await stage.splitUntil('the child has a member');
   await stage.domain.advance(500);
   t.is(stage.sight.child, undefined);

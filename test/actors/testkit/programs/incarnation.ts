@@ -50,8 +50,8 @@ export function hasInState({ node }: Incarnation, id: string): boolean {
 
 /** True if all multicasts of its node are stable. */
 export function isAllStable({ node }: Incarnation): boolean {
-  const outbox = hostOf(node.system).members.get('log')?.outbox;
-  return outbox !== undefined && outbox.stable === outbox.last;
+  const multicasts = hostOf(node.system).members.get('log')?.multicasts;
+  return multicasts !== undefined && multicasts.stable === multicasts.last;
 }
 
 /** True if it is in a view of the group, with or without a state. */

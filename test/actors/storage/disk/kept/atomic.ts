@@ -60,7 +60,7 @@ export async function writeAtomic(folder: string): Promise<void> {
   }
   await domain.advance(1000);
   // no participant hears of the decision
-  for (const { system } of domain.nodes) hostOf(system).members.sendHolds.begin();
+  for (const { system } of domain.nodes) hostOf(system).members.relayPauses.begin();
   gate.resolve(true);
   await domain.advance(500);
   for (const { system } of domain.nodes)

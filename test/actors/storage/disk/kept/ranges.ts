@@ -64,7 +64,7 @@ export async function writeRanges(folder: string): Promise<void> {
   await split(0, 4);
   await write('late');
   // a held node founds no child
-  for (const node of domain.nodes) hostOf(node.system).members.sendHolds.begin();
+  for (const node of domain.nodes) hostOf(node.system).members.relayPauses.begin();
   await split(4, 6);
   for (const node of domain.nodes)
     for (const [group, member] of hostOf(node.system).members)
