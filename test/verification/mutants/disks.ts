@@ -127,7 +127,7 @@ export const mutants: readonly Mutant[] = [
     name: 'a held relay transmits',
     why: 'A target has a send that the copy of its source has not made.',
     file: 'actors/groups/member/composing/transmitting.ts',
-    find: 'if (hold) return void',
+    find: 'if (pause) return void',
     replace: 'if (false) return void',
     test: 'test/actors/operations/backup/backup.test.ts',
     title: 'a held relay transmits nothing',
