@@ -60,7 +60,7 @@ export function applyEvent(
       return finish(member, item.why, item.status);
     case 'task':
       return item.run();
-    // durable/logging.ts and arriving.ts have dealt with these
+    // durable/write-ahead.ts and arriving.ts have dealt with these
     case 'survey':
     case 'irreplaceable':
     case 'resume':

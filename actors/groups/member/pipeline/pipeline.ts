@@ -56,7 +56,7 @@ import { messageIn } from '../calling/replaying.js';
 import { watchState } from '../transfer/state-checks.js';
 import { reviewCheckpoints } from '../compaction/checkpoints.js';
 import { handOver } from '../repairing/mutation-guard.js';
-import { logAndPut } from '../durable/logging.js';
+import { logAndPut } from '../durable/write-ahead.js';
 import { logResults } from '../durable/replay-check.js';
 import { isForActor, noteArrival, serveAtOnce } from './arriving.js';
 import {
