@@ -175,7 +175,7 @@ export type DurableItem =
 
 /** What a member's actor gets, strictly in this order. */
 export type GroupItem =
-  /** Another member's notice. The runner takes it at once, not in the actor's turn. */
+  /** Another member's notice. The host takes it at once, not in the actor's turn. */
   | { readonly kind: 'notice'; readonly notice: Notice; readonly from: NodeId }
   /** The same for bytes that another member has sent in this view. */
   | { readonly kind: 'out-of-band'; readonly from: NodeId; readonly view: ViewId; readonly payload: Uint8Array }
@@ -430,7 +430,7 @@ export type NodeEvent =
   | { readonly kind: 'tick'; readonly behind?: boolean }
   /** Bytes for the program that runs another node of the domain. */
   | { readonly kind: 'remote'; readonly to: NodeId; readonly payload: Uint8Array }
-  /** The same, outside all orders. The runner sees to it that the link has room. */
+  /** The same, outside all orders. The host sees to it that the link has room. */
   | { readonly kind: 'unordered'; readonly to: NodeId; readonly payload: Uint8Array }
   /**
    * The node has a folder, and has taken over these votes of dead incarnations. `others` are the votes of living
@@ -462,7 +462,7 @@ export type NodeEvent =
   | { readonly kind: 'force'; readonly nodes: readonly string[] }
   | { readonly kind: 'leave-domain' };
 
-/** What the runner has to do, in order. */
+/** What the host has to do, in order. */
 export type Effect =
   /** Put these votes on disk before anything else, or stop. It is the first effect of its batch. */
   | { readonly kind: 'votes'; readonly bytes: Uint8Array }

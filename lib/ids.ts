@@ -9,7 +9,7 @@ type Flavor<T, F extends string> = T & { readonly __flavor?: F };
 
 /** One incarnation of a node, `name#incarnation`. No id is used twice: a process that restarts is another node. */
 export type NodeId = string & { readonly __brand: 'NodeId' };
-/** The number in a node id: a positive safe integer that the runner hands in, unique in the domain for ever. */
+/** The number in a node id: a positive safe integer that the host hands in, unique in the domain for ever. */
 export type Incarnation = Flavor<number, 'Incarnation'>;
 /** The number of a configuration; configuration change *k* turns configuration *k - 1* into *k*. */
 export type ConfigNumber = Flavor<number, 'DecreeNumber'>;

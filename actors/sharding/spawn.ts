@@ -6,7 +6,7 @@ import { outside } from '../groups/host/nact/nact-internals.js';
 import { hostOf, memberOf } from '../groups/host/registry.js';
 import { addressesOf } from '../../lib/shard-names.js';
 import { asShard, nameClash } from '../groups/host/node-parts/shard-route.js';
-import { beginRejoin } from '../groups/member/lifecycle/lifecycle.js';
+import { beginRefetch } from '../groups/member/lifecycle/lifecycle.js';
 import { Reloads } from '../groups/member/reloading.js';
 import { reloadMember, spawnReplicated } from '../groups/member/spawn.js';
 import { multicast } from '../groups/api/members.js';
@@ -103,7 +103,7 @@ export function spawnLayered<State, Msg, Answer = unknown>(
     const hadHosts = state.hosts.size > 0;
     const next = placementProps.onView?.(state, view, ctx) as typeof state;
     // a script must not keep the placement alive: the next hosts would find their shards lost instead of starting anew
-    if (host.options.isScript && !settings.isDurable && hadHosts && next.hosts.size === 0) beginRejoin(placement);
+    if (host.options.isScript && !settings.isDurable && hadHosts && next.hosts.size === 0) beginRefetch(placement);
     return next;
   };
   const ref = spawnReplicated(parent, apply, name, { ...placementProps, onView, summary: tablesOf, waitForHolders });

@@ -12,7 +12,7 @@ import type { Durability } from '../state/durability.js';
 import { trace, type Node } from '../state/node.js';
 import type { AgreedView } from '../state/view.js';
 
-/** Notes multicasts that the runner is about to write. */
+/** Notes multicasts that the host is about to write. */
 export function noteUnsynced(
   durability: Durability,
   { payloadBytes, fromRank, view, message, count, position, request }: Deliveries,

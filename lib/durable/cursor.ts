@@ -8,6 +8,7 @@ import { Malformed } from '../wire/bytes.js';
 import type { LogPoint } from '../wire/durable-messages.js';
 import { type LoggedView, type LoggedVolume, type LogRecord, type LogRecordOf, restoredLineage } from './records.js';
 import { requestsMax } from '../limits.js';
+import { isQuestionOfMember } from '../multicasts/request-head.js';
 
 /** What a log holds up to some record. */
 export class Cursor {
@@ -101,7 +102,7 @@ function passMessages(cursor: Cursor, { rank, position, count, time, request, bo
   cursor.messages += count;
   cursor.messageBytes += body?.length ?? 0;
   // nobody remembers the question of a member
-  if (request === null || request.lowest === 0) return;
+  if (request === null || isQuestionOfMember(request)) return;
   const served = cursor.served.get(request.client) ?? { floor: 0, numbers: new Set() };
   cursor.served.set(request.client, served);
   if (!request.repeated) served.numbers.add(request.number);

@@ -33,7 +33,7 @@ function domainOf(node: Node): DomainId {
   return must(node.domain, 'the domain of a member').id;
 }
 
-/** Asks the runner to look at the logs: when the node is in its domain, and again while the group cannot resume. */
+/** Asks the host to look at the logs: when the node is in its domain, and again while the group cannot resume. */
 export function askForLogs(node: Node, group: Group, durability: Durability): void {
   const { askedAt, obstacle } = durability;
   if (node.domain === null) return;
@@ -148,7 +148,7 @@ function unseenNodes({ domain }: Node, { name }: Group): readonly NodeId[] {
   return domain?.nodes.filter((other) => hasFolder(other) && !membershipIn(group, other.id)).map(({ id }) => id) ?? [];
 }
 
-/** Notes why the group cannot resume, or that it can. Tells the runner if a damaged log cannot be replaced. */
+/** Notes why the group cannot resume, or that it can. Tells the host if a damaged log cannot be replaced. */
 export function noteObstacle(node: Node, group: Group, obstacle: Obstacle | null): void {
   const durability = must(group.durability, 'a durable group');
   if (durability.obstacle === null) durability.warnAt = node.now + resumeToldAfter;

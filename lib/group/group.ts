@@ -35,7 +35,7 @@ export function takeMulticast(node: Node, group: Group, event: NodeEvent & { kin
   assert(event.message === group.lastMessage + 1, 'multicasts are numbered without a gap');
   assert(event.payload.length <= messageBytesMax || isPartitionable(group.settings), 'a multicast is within its limit');
   const { message, order, ask, request, batch } = event;
-  assert(!batch || (order !== 'barrier' && !ask && !request), 'only a plain multicast leads a train');
+  assert(!batch || (order !== 'barrier' && !ask && !request), 'only a plain multicast leads a batch');
   assert(queueLengthOf(group) + (batch?.count ?? 0) <= queueLengthMax, 'the queue is within its limit');
   group.lastMessage = message + (batch?.count ?? 0);
   if (order !== 'fifo') group.lastOrdered = group.lastMessage;

@@ -28,7 +28,7 @@ export function sendNotice(node: Node, group: Group, notice: Notice): void {
   addSection(node.out, toMembers(node, state.view), Section.ackVector, ackVector);
 }
 
-/** Hands the notice in an ack vector's flags to the runner. Relief counts only from rank 1, at rank 0. */
+/** Hands the notice in an ack vector's flags to the host. Relief counts only from rank 1, at rank 0. */
 export function takeNotice(node: Node, group: Group, state: ViewState, sender: Rank, flags: number): void {
   const notice = notices[flags >>> noticeShift];
   if (notice === undefined || (notice === 'relief' ? sender !== 1 || state.rank !== 0 : !group.durability)) return;

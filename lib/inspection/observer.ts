@@ -64,7 +64,7 @@ export class Observer {
   askAt: Millis;
   /** An operator's order, and the node to which it goes with each question. */
   order: (ForceOrder & { readonly to: Incarnation }) | null = null;
-  /** What nodes have said about admin RPCs. The runner takes it out. */
+  /** What nodes have said about admin RPCs. The host takes it out. */
   readonly adminRpcs: { readonly source: Incarnation; readonly adminRpc: AdminRpc }[] = [];
 
   constructor(options: ObserverOptions, now: Millis) {

@@ -23,7 +23,7 @@ export interface ReceivedPacket {
 /** What happens to a node. */
 export type KeyingEvent =
   /**
-   * The domain has a new configuration, which this node is in. The runner tells the node of each configuration, before
+   * The domain has a new configuration, which this node is in. The host tells the node of each configuration, before
    * it sends anything that follows from the configuration. `key`: 32 random bytes, which become the group key if this
    * node begins an epoch.
    */
@@ -35,7 +35,7 @@ export type KeyingEvent =
   /** It is time for what `nextTick` has announced. */
   | { readonly kind: 'tick' };
 
-/** What the runner has to do, in order. */
+/** What the host has to do, in order. */
 export type KeyingEffect =
   /** Send a packet. One without users' messages has the very bytes that the core has given. */
   | { readonly kind: 'send'; readonly way: PacketRoute; readonly bytes: Uint8Array }

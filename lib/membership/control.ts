@@ -30,8 +30,16 @@ import { type InDomain, type Phase, Discovering } from './phase.js';
 import { createRandom, draw, type Random } from './random.js';
 import type { RecoveredState } from './restart/recovered-state.js';
 import { createLedger, type Ledger } from './restart/ledger.js';
-import { isLarge, nodeByIncarnation, profileOf } from './configuration.js';
-import type { Config, NodeInfo, Profile, Seat, ConfigChange } from './configuration.js';
+import {
+  isLarge,
+  nodeByIncarnation,
+  profileOf,
+  type Config,
+  type NodeInfo,
+  type Profile,
+  type Seat,
+  type ConfigChange,
+} from './configuration.js';
 
 /** The control plane of one node. */
 export class Control {
@@ -60,7 +68,7 @@ export class Control {
   isForcedToFound = false;
   /** When this node next logs that the founding waits for voters; null before it has begun to wait. */
   tellOfFoundingAt: Millis | null = null;
-  /** True if this node knows that its history has confirmed writes. The runner says so of its own members. */
+  /** True if this node knows that its history has confirmed writes. The host says so of its own members. */
   isWritten = false;
   readonly learner: Learner;
 

@@ -32,7 +32,7 @@ export interface ControlOptions extends Profile, Omit<DetectorTimeouts, 'judgesM
   readonly isLocal?: boolean;
   /**
    * Called just before a node with a folder bootstraps a domain. True if no other folder of its directory knows a
-   * configuration. The runner then keeps other nodes from getting that answer until it has written this batch's votes.
+   * configuration. The host then keeps other nodes from getting that answer until it has written this batch's votes.
    */
   readonly claimsDirectory?: () => boolean;
   /** True if this machine shows members of the domain, stalled or not, and none with the data directory of this id. */

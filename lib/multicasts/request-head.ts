@@ -70,3 +70,8 @@ export function mayShareHead(
 export function isAwaited({ wantsReply, wantsOne, isVoid }: RequestHead): boolean {
   return wantsReply || (wantsOne && !isVoid);
 }
+
+/** True for the `ask` of a member, which multicasts it itself. Other requests come from outside, through a contact. */
+export function isQuestionOfMember({ lowest }: Pick<RequestHead, 'lowest'>): boolean {
+  return lowest === 0;
+}

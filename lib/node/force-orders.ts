@@ -55,7 +55,7 @@ function take(node: Node, { id, address }: ObserverIdentity, order: ForceOrder, 
   return taken.refusal;
 }
 
-/** Hands a message of an admin RPC to the runner, once its sender has shown that it is at its address. */
+/** Hands a message of an admin RPC to the host, once its sender has shown that it is at its address. */
 export function takeAdminRpc(node: Node, { source, destination }: PacketHeader, from: string, r: Reader): void {
   const message = adminRpc.read(r);
   r.mustEnd();

@@ -95,8 +95,8 @@ export function stepGroup(node: Node, event: Extract<NodeEvent, { group: string 
 }
 
 /**
- * Takes in `consumed` between two batches of steps, if no sender waits for it. That saves the runner a batch for each
- * delivery at low load. False if the runner has to pass the event.
+ * Takes in `consumed` between two batches of steps, if no sender waits for it. That saves the host a batch for each
+ * delivery at low load. False if the host has to pass the event.
  */
 export function consumeQuietly(node: Node, name: string, bytes: number): boolean {
   const group = coreOf(node, name).groups.get(name);
@@ -105,7 +105,7 @@ export function consumeQuietly(node: Node, name: string, bytes: number): boolean
   return true;
 }
 
-/** The runner has read the logs. The folder now speaks for this incarnation, so the member may ask to join (P4). */
+/** The host has read the logs. The folder now speaks for this incarnation, so the member may ask to join (P4). */
 function takeLogs(node: Node, group: Group, logs: readonly FoundLog[]): void {
   if (group.durability === null) return;
   const isFirst = group.durability.logs === null;

@@ -172,7 +172,7 @@ function tick(node: Node, behind: boolean, now: Millis): void {
   noteWaits(node, now);
 }
 
-/** Ends a batch of steps. Returns what the runner has to do, in order. */
+/** Ends a batch of steps. Returns what the host has to do, in order. */
 export function ready(node: Node, now: Millis): readonly Effect[] {
   node.now = now;
   node.out.shares.isTapped = node.options.isTapped?.() === true;

@@ -54,7 +54,7 @@ function isForComponent({ core }: Component<Node>, event: Extract<NodeEvent, { g
   return core.groups.has(event.group);
 }
 
-/** Ends a batch of steps. Returns what the runner has to do, in order. */
+/** Ends a batch of steps. Returns what the host has to do, in order. */
 export function ready(node: Node, now: Millis): readonly Effect[] {
   const { partition } = node;
   partition.due = Infinity;
@@ -88,7 +88,7 @@ export function ready(node: Node, now: Millis): readonly Effect[] {
   return effects;
 }
 
-/** What a component says of itself as a domain. The runner knows only the real one. */
+/** What a component says of itself as a domain. The host knows only the real one. */
 const inward = new Set<Effect['kind']>(['domain', 'joined', 'tether', 'look', 'restart', 'left']);
 
 /** Adds the effects of one core to the node's. Holds back the end of the node's incarnation, which comes last (X6). */
@@ -97,7 +97,7 @@ function takeEffects(node: Node, core: Node, effects: readonly Effect[], all: Ef
     if (core !== node) {
       if (!inward.has(effect.kind)) all.push(marked(core, effect));
     } else if (effect.kind === 'restart' || effect.kind === 'left') node.partition.end = effect;
-    // the runner writes votes before it does anything else
+    // the host writes votes before it does anything else
     else if (effect.kind === 'votes') all.splice(0, all[0]?.kind === 'votes' ? 1 : 0, effect);
     else all.push(effect);
   }

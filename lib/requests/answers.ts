@@ -20,7 +20,7 @@ export const seemsMute = 'its function seems to take no context';
 /** Why a request to a partitionable group is not sent again (X3). */
 export const lostTouch = 'this node has lost touch with the members that may have it';
 
-/** Begins a request of this node's own member. The multicast `message` is its question. */
+/** Begins an `ask` of this node's own member, which multicasts the question itself, as `message`. */
 export function beginAsk(node: Node, group: Group, message: MessageNumber, ask: Ask): RequestHead {
   const { number } = openAsk(node, group.name, ask, null, message);
   return {

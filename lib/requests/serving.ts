@@ -1,5 +1,6 @@
 /**
- * Serves requests from outside the group. `sessions.ts` deduplicates them.
+ * Serves requests from outside the group, which `sessions.ts` deduplicates. It also sends all replies, to those requests
+ * and to the questions of members.
  *
  * A client sends its request to one member, its contact. The contact has its actor look at the request, and then
  * multicasts it as a total and uniform multicast. So a member that delivers the request knows that every member that
@@ -9,7 +10,7 @@ import type { Deliveries, NodeEvent, RequestHead, RequestId } from '../events.js
 import type { Millis, NodeId } from '../ids.js';
 import { spareBatchesFew, spareReplyBusyDelay, spareReplyDelay } from '../limits.js';
 import type { CallMessage } from '../links/messages.js';
-import { headAfter, isAwaited } from '../multicasts/request-head.js';
+import { headAfter, isAwaited, isQuestionOfMember } from '../multicasts/request-head.js';
 import type { Group } from '../state/group.js';
 import { type Node, trace } from '../state/node.js';
 import { membersOf, receiveAnswers } from './answers.js';
@@ -85,8 +86,8 @@ export function admitRequest(group: Group, request: RequestHead): RequestHead {
 export function serve(node: Node, group: Group, item: Deliveries): void {
   const request = item.request as RequestHead;
   noteServed(group, request, item.count);
-  const { client, number, lowest, isVoid, repeated } = request;
-  if (lowest === 0) return;
+  const { client, number, isVoid, repeated } = request;
+  if (isQuestionOfMember(request)) return;
   // a void request has taken no effect here: the client hears of the delivery that did, or is told to ask again
   if (item.fromRank === item.view.rank && !isVoid) {
     const payloads = new Array<Uint8Array>(item.count).fill(nothing);
@@ -118,6 +119,7 @@ export function takeReplies(node: Node, group: Group, event: NodeEvent & { kind:
   });
   dropUnwantedReplies(node);
   const at = spareReplyDelay * (Math.floor(node.now / spareReplyDelay) + 2);
+  // an asker that wants one reply gets that of its contact. The others keep theirs for a while, in case that one fails
   if (isSpare && client !== node.self && group.leaving === 'no')
     node.spareReplies.push({ at, group, request, payloads });
   else answerClient(node, group, client, { kind: 'reply', number, silent: null }, payloads);

@@ -20,12 +20,13 @@ import { pieceBytesMax, repliesBytesMax, requestsMax, servedBytesMax, servedPerM
 import type { ServedPiece } from '../links/messages.js';
 import type { Group, Served } from '../state/group.js';
 import { Queue } from '../queue.js';
+import { isQuestionOfMember } from '../multicasts/request-head.js';
 
 type KnownReply = Exclude<Served['replies']['first'], undefined>;
 
 /** False for a batch in which some requests may be repeated. They have to be served one by one. */
 export function hasOneVerdict(group: Group, { request, count }: Deliveries): boolean {
-  if (request === null || count === 1 || request.lowest === 0) return true;
+  if (request === null || count === 1 || isQuestionOfMember(request)) return true;
   const served = group.served.get(request.client);
   if (request.isVoid || request.lowest > request.number) return false;
   return !served || request.number >= served.floor + served.replies.length;
@@ -35,7 +36,7 @@ export function hasOneVerdict(group: Group, { request, count }: Deliveries): boo
 export function noteServed(group: Group, request: RequestHead, count: number): void {
   const { client, number, lowest, isVoid } = request;
   // a member's own question never comes again
-  if (lowest === 0) return;
+  if (isQuestionOfMember({ lowest })) return;
   const served = servedOf(group, client);
   request.repeated = isVoid || number < served.floor || replyIn(served, number) !== null;
   // any other head may name a number above that of a request which its client still waits for

@@ -15,9 +15,9 @@ interface HeldAnswer {
 
 /** One membership in a durable group. */
 export class Durability {
-  /** The logs in this node's folder. Null until the runner has looked: the member asks to join only then. */
+  /** The logs in this node's folder. Null until the host has looked: the member asks to join only then. */
   logs: readonly FoundLog[] | null = null;
-  /** When the member last asked the runner to look; null if it has not. */
+  /** When the member last asked the host to look; null if it has not. */
   askedAt: Millis | null = null;
   /** Set while the group cannot resume. */
   obstacle: Obstacle | null = null;

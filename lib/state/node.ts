@@ -8,7 +8,7 @@
  * the node.
  *
  * A few functions do come in from outside. The options bring `authorize` and `challenge`. `keying/` calls a
- * `Cipher`, since the runner brings the cryptography. `inspection/overhear.ts` answers its caller by a callback.
+ * `Cipher`, since the host brings the cryptography. `inspection/overhear.ts` answers its caller by a callback.
  */
 import type { Effect, RequestId } from '../events.js';
 import { type Arena, createArena } from '../multicasts/arena.js';

@@ -1,4 +1,4 @@
-/** The options that a user or a runner may set, with defaults for a LAN. The fixed bounds are in `limits.ts`. */
+/** The options that a user or a host may set, with defaults for a LAN. The fixed bounds are in `limits.ts`. */
 import type { ServedRequests } from '../events.js';
 import type { WallTime } from '../ids.js';
 import { smallDomainMax } from '../limits.js';
@@ -38,7 +38,7 @@ export interface NodeOptions extends ControlOptions {
   readonly domain: string;
   /** What the wall clock shows when the core's own time is zero; may be fractional. A `clock` event sets it anew. */
   readonly wall: WallTime;
-  /** True if the runner wants trace effects. */
+  /** True if the host wants trace effects. */
   readonly trace: boolean;
   /** Describes the states of this node's members to an observer, in `summariesBytesMax` at most; '' for nothing. */
   readonly summaries?: (observerIdentity: ObserverIdentity) => string;

@@ -34,8 +34,8 @@ export interface GroupRefOptions {
  * messages that this node sends to the group take effect in the order of sending, through whichever ref. The group need not exist yet:
  * messages wait for it.
  *
- * The promises `delivered` and `stable` of a receipt resolve when the group has the message. The position that `delivered` gives is 0. The
- * receipt's `id` is the id of the request, which also stands in traces. Functions that need a member on this node, such as `read`, `views`
+ * The promises `delivered` and `stable` of a receipt resolve when every member has the message, in a durable group on disk. The position
+ * that `delivered` gives is 0. The receipt's `id` is the id of the request, which also stands in traces. Functions that need a member on this node, such as `read`, `views`
  * and `leave`, throw {@link NotAMember}.
  *
  * Throws {@link NotInDomain}, {@link InvalidOption}.

@@ -21,7 +21,7 @@ import { weighChanges } from '../member/compaction/checkpoints.js';
 import { giveUpLog } from '../member/durable/failing.js';
 import { liveTablets, volumesOf } from '../member/compaction/volume-users.js';
 import { abandonBatch } from '../member/pipeline/batch.js';
-import { beginRejoin } from '../member/lifecycle/lifecycle.js';
+import { beginRefetch } from '../member/lifecycle/lifecycle.js';
 
 /** An actor that still waits so many milliseconds after its store has closed is stuck on a read that has failed. */
 const strandedMillis = 100;
@@ -92,7 +92,7 @@ function readFailed({ members }: Host, stores: Stores, { data }: Tablet, error: 
 function giveUpState(member: LocalMember, error: Error): void {
   const wal = member.host.disk?.wals.get(member.group);
   if (isGone(member) || isDiscarding(member)) return;
-  if (!isCurrent(member)) return beginRejoin(member);
+  if (!isCurrent(member)) return beginRefetch(member);
   wal?.abandon();
   giveUpLog(member, error);
 }

@@ -47,9 +47,9 @@ export interface Receipt {
    * Resolves with the multicast's position (0 if it has none) when this node's own member is done with it. As a rule
    * its function has returned.
    *
-   * There are exceptions. If the function threw or the codec could not decode the message, the state is as it was, and
-   * the supervisor decides what comes next. A member that is stopping after a crash, or that fetches its state anew,
-   * skips what is delivered to it.
+   * There are exceptions. If the function threw, its sends and timers are dropped, what it has changed in place stays,
+   * and the supervisor decides what comes next. A member skips a message that it cannot decode, and all messages while
+   * it stops after a crash or fetches its state anew.
    *
    * Rejects with {@link MulticastFailed}.
    */

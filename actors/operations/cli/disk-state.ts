@@ -31,7 +31,7 @@ import { print } from './output.js';
 import { printable } from './terminal.js';
 import { failedSwitchAt, switchIn, versionIn } from '../../storage/codec/version-marks.js';
 import { isSwitch } from '../../groups/member/versions/switching.js';
-import { commitCall, rollBackCall } from '../../groups/member/calling/outcome.js';
+import { commitCall, dropCall } from '../../groups/member/calling/outcome.js';
 
 const writeLength = 96 * 1024;
 
@@ -189,7 +189,7 @@ class Playback {
 
   readonly #leaveOut = (error: unknown, next = this.#position): void => {
     if (error instanceof DiskFailed) throw error;
-    rollBackCall(this.#member);
+    dropCall(this.#member);
     process.stderr.write(`warning: position ${this.#position} is left out: ${printable(String(error))}\n`);
     const { applied, thrown } = this.log.cursor;
     if (!this.isTrue || !this.functions.apply || next > applied || thrown.has(this.#position)) return;

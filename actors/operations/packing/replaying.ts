@@ -20,7 +20,7 @@ import { DiskFailed } from '../../storage/disk/disk-failed.js';
 import type { Kind } from './kinds.js';
 import { foreign, Unpackable } from './refusal.js';
 import { holdShards } from '../../sharding/shard/holding.js';
-import { rollBackCall } from '../../groups/member/calling/outcome.js';
+import { dropCall } from '../../groups/member/calling/outcome.js';
 
 /** A group at the end of its log. */
 export interface Replayed {
@@ -100,7 +100,7 @@ class Playback {
       else await applyMessage(this.#member, item);
     } catch (error) {
       if (error instanceof Unpackable || error instanceof DiskFailed) throw error;
-      rollBackCall(this.#member);
+      dropCall(this.#member);
       this.#thrown.push(position);
     }
   }

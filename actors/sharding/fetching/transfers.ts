@@ -8,7 +8,7 @@
 import { Backoff } from '../../../lib/backoff.js';
 import type { NodeId } from '../../../lib/ids.js';
 import { isCurrent, isJoined } from '../../../lib/member-phase.js';
-import { beginRejoin } from '../../groups/member/lifecycle/lifecycle.js';
+import { beginRefetch } from '../../groups/member/lifecycle/lifecycle.js';
 import type { Borrowing, Descent, RowLoan, RowTransfers } from '../../storage/store/row-transfers.js';
 import type { TabletData } from '../../storage/store/tablet-types.js';
 import { DiskFailed } from '../../storage/disk/disk-failed.js';
@@ -170,7 +170,7 @@ class Transfers implements RowTransfers {
     sharding.placement.log.info(`this replica of '${group}' lacks many rows, and joins again when it has them`);
     this.#chosen = donor;
     this.#pace.setBack();
-    beginRejoin(member);
+    beginRefetch(member);
     this.#cancel();
   }
 

@@ -3,7 +3,7 @@ import test from 'ava';
 import { dispatch, type Ref, stop } from 'nact';
 import { explain, multicast, read, ShardLost, spawnReplicated } from '../../../actors/index.js';
 import { hostOf } from '../../../actors/groups/host/registry.js';
-import { beginRejoin } from '../../../actors/groups/member/lifecycle/lifecycle.js';
+import { beginRefetch } from '../../../actors/groups/member/lifecycle/lifecycle.js';
 import type { KeyedContext } from '../../../actors/sharding/index.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import { secondTier } from '../../harness/tiers.js';
@@ -92,8 +92,8 @@ test('a member that fetches its state anew ends with its actors too', async (t) 
   const placement = members.get('lists') ?? t.fail();
   const shard = members.get('lists+0of1') ?? t.fail();
   // after some rejoins in a row, the next one has to wait
-  for (let count = 0; count < 5; count++) shard.life.nextRejoinPause(hostOf(system).runtime.now());
-  beginRejoin(shard);
+  for (let count = 0; count < 5; count++) shard.life.nextRefetchPause(hostOf(system).runtime.now());
+  beginRefetch(shard);
   await domain.advance(100);
   placement.life.handOver = undefined;
   stop(domain.node('c').actors);

@@ -12,7 +12,7 @@ import {
   spawnReplicated,
   status,
 } from '../../../actors/index.js';
-import { beginRejoin } from '../../../actors/groups/member/lifecycle/lifecycle.js';
+import { beginRefetch } from '../../../actors/groups/member/lifecycle/lifecycle.js';
 import { testDomain } from '../../../actors/testkit/index.js';
 import { secondTier } from '../../harness/tiers.js';
 
@@ -72,7 +72,7 @@ test('a plain member answers reads after it has stepped out and joined again', a
   const domain = await testDomain({ spawn: (system) => spawnMember(system, add, 'g', { initialState: 7 }) });
   const { actors } = domain.node('c');
   const phases = phasesOf(actors);
-  beginRejoin(memberOf(actors));
+  beginRefetch(memberOf(actors));
   t.is(await domain.until(read(actors, (sum) => sum)), 7);
   t.deepEqual(phases, ['active', 'rejoining', 'waiting', 'transferring', 'active']);
   domain.stop();
@@ -82,7 +82,7 @@ test("a leave from a subscriber of the status 'joining' ends a member that was a
   const domain = await testDomain({ spawn: counter });
   const { actors } = domain.node('c');
   const left = new Promise((resolve) => status(actors).subscribe((now) => now === 'joining' && resolve(leave(actors))));
-  beginRejoin(memberOf(actors));
+  beginRefetch(memberOf(actors));
   await domain.until(left);
   await domain.expectConverged();
   t.is(memberOf(domain.node('a').actors).stream.view?.members.length, 2);

@@ -1,6 +1,6 @@
 /** The faults that may come in any number and order. None of them may cost a confirmed message or need an operator. */
 import { leaveDomain } from '../../../actors/index.js';
-import { beginRejoin } from '../../../actors/groups/member/lifecycle/lifecycle.js';
+import { beginRefetch } from '../../../actors/groups/member/lifecycle/lifecycle.js';
 import type { Mount } from '../../../actors/testkit/disk.js';
 import { between, chance, integer, pick, shuffled } from '../../../transport/simulation/random.js';
 import { partitionOneWay, movePartition, touchBriefly } from '../../harness/partitions.js';
@@ -20,7 +20,7 @@ const blows: Record<string, Fault> = {
   leave: ({ cluster }, name) => void leaveDomain(cluster.domain.node(name).system),
   'all leave': ({ cluster }) => cluster.domain.nodes.forEach(({ system }) => void leaveDomain(system)),
   // as a supervisor does that resets the actor
-  reset: ({ cluster }, name) => cluster.host(name).members.values().forEach(beginRejoin),
+  reset: ({ cluster }, name) => cluster.host(name).members.values().forEach(beginRefetch),
   pause({ cluster, repairs }, name) {
     cluster.domain.pause(name);
     repairs.push(() => cluster.names.includes(name) && cluster.domain.resume(name));

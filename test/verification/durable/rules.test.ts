@@ -1,6 +1,6 @@
 /** The situation behind each of the rules P1 to P10 in docs/internals/protocol.md. */
 import { leaveDomain } from '../../../actors/index.js';
-import { beginRejoin } from '../../../actors/groups/member/lifecycle/lifecycle.js';
+import { beginRefetch } from '../../../actors/groups/member/lifecycle/lifecycle.js';
 import { phrases } from '../../harness/phrases.js';
 import { confirms, lose, reach, scenario } from './scenario.js';
 
@@ -27,7 +27,7 @@ scenario('P2: nothing is durable until a joiner has its state on disk', { nodes:
 
 scenario('P3: a log says nothing of a later membership of its life', { nodes: 'b a' }, async (t, cluster) => {
   const release = cluster.domain.disk('b').holdSyncs();
-  cluster.host('b').members.values().forEach(beginRejoin);
+  cluster.host('b').members.values().forEach(beginRefetch);
   await cluster.put('a');
   await cluster.put('a');
   release();

@@ -1,4 +1,4 @@
-/** What a member needs for its joins, rejoins and leave, apart from its phase. member/lifecycle/ drives these. */
+/** What a member needs for its joins, refetches and leave, apart from its phase. member/lifecycle/ drives these. */
 import { backoff } from '../../../../lib/backoff.js';
 import type { Earlier } from '../../types/props.js';
 import { type Deferred, unwatched } from '../../queues/deferred.js';
@@ -28,10 +28,10 @@ export class MemberLife {
   former: FormerState | undefined;
   /** True once `readiness` has found the node ready with this member, which then had all its replicas of shards. */
   wasReady = false;
-  /** The timer for the next rejoin. */
-  rejoinTimer: Timer | undefined;
-  #rejoins = 0;
-  #rejoinedAt = 0;
+  /** The timer for the next refetch. */
+  refetchTimer: Timer | undefined;
+  #refetches = 0;
+  #refetchedAt = 0;
 
   constructor(
     actor: NactParent,
@@ -41,12 +41,12 @@ export class MemberLife {
     this.ancestors = ancestorsOf(actor);
   }
 
-  /** Counts a rejoin, and returns how many milliseconds it has to wait. The pauses double while rejoins keep coming. */
-  nextRejoinPause(now: number): number {
-    if (now - this.#rejoinedAt > calmMillis) this.#rejoins = 0;
-    const pause = this.#rejoins === 0 ? 0 : backoff(pauseMillisMin, pauseMillisMax, this.#rejoins - 1);
-    this.#rejoins += 1;
-    this.#rejoinedAt = now + pause;
+  /** Counts a refetch, and returns how many milliseconds it has to wait. The pauses double while refetches keep coming. */
+  nextRefetchPause(now: number): number {
+    if (now - this.#refetchedAt > calmMillis) this.#refetches = 0;
+    const pause = this.#refetches === 0 ? 0 : backoff(pauseMillisMin, pauseMillisMax, this.#refetches - 1);
+    this.#refetches += 1;
+    this.#refetchedAt = now + pause;
     return pause;
   }
 }

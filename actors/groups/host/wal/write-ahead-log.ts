@@ -295,6 +295,7 @@ export class WriteAheadLog {
       const log = this.#isDraftWhole ? this.draft : this.current;
       if (!log?.cursor.view) break;
       this.#appendProgress();
+      // a sync is running, so this only notes the time from which the new record waits
       this.#syncSoon();
       const progress = { view: log.cursor.view.id, position: log.cursor.position, bytes: this.#bytes };
       this.#bytes = 0;

@@ -14,7 +14,8 @@
  * its cause, and reads and sends to ordinary actors do not wait here.
  *
  * A durable group's replies to `ask` wait for the disks too, but in the core, which sends them: see `answerClient` in
- * lib/requests/serving.ts. The core also decides when a `flush()` is done, and flushes.ts tells the caller.
+ * lib/requests/serving.ts. The core also decides when a `flush()` is done, and flushes.ts tells the caller. A reply to
+ * nact's `query` waits for nothing.
  */
 import { NotAMember } from '../../errors/errors.js';
 import { failUnconfirmed, noteDurable, noteStable } from '../../queues/receipts.js';

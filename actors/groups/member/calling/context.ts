@@ -236,7 +236,7 @@ export function deliveryOfCall(ctx: Pick<Context, 'self'>): Delivery | undefined
   return CallContext.deliveryOf(ctx as CallContext);
 }
 
-/** Makes the context for one call of a function. The call is open until `commitCall` or `rollBackCall`. */
+/** Makes the context for one call of a function. The call is open until `commitCall` or `dropCall`. */
 export function contextOf(
   member: LocalMember,
   reason: CallReason,

@@ -17,6 +17,6 @@ export function commitCall(member: LocalMember, state: unknown): void {
  * Ends a call that has thrown, and drops its sends and timers. What the function has changed in place stays in the
  * state. A deterministic function has done the same at every replica, so they stay equal.
  */
-export function rollBackCall({ replica }: LocalMember): void {
+export function dropCall({ replica }: LocalMember): void {
   replica.call = replica.staged = undefined;
 }

@@ -5,7 +5,7 @@ import { DiskFailed } from '../../../storage/disk/disk-failed.js';
 import { staysDown } from '../../../storage/disk/failures.js';
 import { failRest } from '../../queues/receipts.js';
 import type { LocalMember } from '../../host/local-member.js';
-import { advance, beginLeave, beginRejoin } from '../lifecycle/lifecycle.js';
+import { advance, beginLeave, beginRefetch } from '../lifecycle/lifecycle.js';
 import { tellStop } from './idle-logs.js';
 
 /** Leaves the group, so that the others can confirm again, and fetches the state anew. A lone member stops its node. */
@@ -15,7 +15,7 @@ export function giveUpLog(member: LocalMember, failure: unknown): void {
   if (othersOf(member).length === 0) return stopNode(member, error);
   log.error(`this member of '${group}' gives up its log, and the others go on: ${error.message}`);
   if (isLeaving(member)) beginLeave(member, error.message);
-  else beginRejoin(member);
+  else beginRefetch(member);
 }
 
 /** The nodes of the group's other members. */

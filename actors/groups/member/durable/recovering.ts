@@ -21,12 +21,12 @@ import { Budget, nextRound } from '../../host/runtime/run-loop.js';
 import type { WriteAheadLog, OpenLog } from '../../host/wal/write-ahead-log.js';
 import { memberMaker } from '../../messages/references.js';
 import { isSwitch } from '../versions/switching.js';
-import { rollBackCall } from '../calling/outcome.js';
+import { dropCall } from '../calling/outcome.js';
 import { applyMessage, applyView } from '../calling/replaying.js';
 import { viewOf } from '../calling/views.js';
 import { abandonState, reportProgress, restoreChunk } from '../transfer/joiner.js';
 import { checksumOf, snapshotSoon } from '../compaction/snapshots.js';
-import { beginRejoin } from '../lifecycle/lifecycle.js';
+import { beginRefetch } from '../lifecycle/lifecycle.js';
 import { refuseLog } from './failing.js';
 import { ReplayCheck } from './replay-check.js';
 
@@ -107,7 +107,7 @@ async function noteOtherPast(recovery: LogRecovery, isJoiner: boolean): Promise<
 function reject({ member, log }: LogRecovery, fault: string, isJoiner: boolean): void {
   if (!isJoiner) return refuseLog(member, log.writer.path, `${fault}; correct the function and start again`);
   member.log.warn(`this replica of '${member.group}' fetches the whole state, because ${fault}`);
-  beginRejoin(member);
+  beginRefetch(member);
 }
 
 /** Notes in the log of a durable member that its function threw at this message or view. */
@@ -186,7 +186,7 @@ function skippingFaults<Item extends Delivery | ViewInfo>(
   const { member, log } = recovery;
   const note = (error: unknown): undefined => {
     const { position } = item;
-    rollBackCall(member);
+    dropCall(member);
     // a view has the position of the last message before it
     const wasTaken = 'members' in item ? position < log.cursor.applied : position <= log.cursor.applied;
     if (wasTaken && !log.cursor.thrown.has(position)) {

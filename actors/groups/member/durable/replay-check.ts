@@ -9,7 +9,7 @@ import { firstMismatch, Results } from '../../queues/results.js';
 import type { LocalMember } from '../../host/local-member.js';
 import type { OpenLog } from '../../host/wal/write-ahead-log.js';
 import { allowancesOf, basisOf, comparedIn, hintsOf, isOpaque, placeOf } from '../comparing/recording.js';
-import { handOver, takeBack } from '../repairing/mutation-guard.js';
+import { handOver, undoChangesOfReaders } from '../repairing/mutation-guard.js';
 
 /** A line of JSON in such a record. The fingerprints are those at the position `to`. */
 type Line = readonly [from: number, to: number, cells: readonly number[], prints: [Path, number][], basis?: number];
@@ -41,7 +41,7 @@ function logWhenQuiet(member: LocalMember, results: Results): void {
     comparing.isLogDue = false;
     if (member.replica !== replica || !isSettled(member)) return;
     if (member.batch.state !== 'none' || replica.position !== position) return logWhenQuiet(member, results);
-    takeBack(member);
+    undoChangesOfReaders(member);
     logResults(member, results, true);
     handOver(member);
   };

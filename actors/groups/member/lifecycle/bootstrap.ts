@@ -17,7 +17,7 @@ import { hasPending, noteBreak } from '../../host/replica/system-state.js';
 import { adoptVersion } from '../versions/switching.js';
 import { noteBegunAnew } from '../answering/flushes.js';
 import { initialState } from '../calling/initial-state.js';
-import { rollBackCall } from '../calling/outcome.js';
+import { dropCall } from '../calling/outcome.js';
 import { applyMessage } from '../calling/replaying.js';
 import { tryState } from '../transfer/donor.js';
 
@@ -100,7 +100,7 @@ async function withRest(member: LocalMember, replica: Replica): Promise<Replica>
     try {
       await applyMessage(earlier, item);
     } catch (error) {
-      rollBackCall(earlier);
+      dropCall(earlier);
       member.log.error(
         `'${member.group}' leaves out a message of its last life, as its function threw: ${summaryOf(error)}`,
       );

@@ -39,7 +39,7 @@ export function join(member: LocalMember): void {
 }
 
 /** Leaves the group and joins it again, to get the group's state anew. Multicasts wait meanwhile. */
-export function beginRejoin(member: LocalMember): void {
+export function beginRefetch(member: LocalMember): void {
   if (member.sending.gate) returnRequests(member);
   advance(member, { kind: 'refetch' });
 }
@@ -82,7 +82,7 @@ export function finish(member: LocalMember, cause: Error, status: 'left' | 'excl
  * Called when the actor has applied the last item of a former incarnation. Resets the replica, and joins the group
  * unless the member has asked to join already.
  */
-export function catchUp(member: LocalMember, why: string): void {
+export function enterIncarnation(member: LocalMember, why: string): void {
   endMembership(member, why);
   renewMembership(member);
   noteReplica(member, { kind: 'caught-up', ownsState: member.settings.kind === 'plain' });
@@ -159,9 +159,9 @@ function renewMembership(member: LocalMember): void {
 function backOff(member: LocalMember): void {
   const { life } = member;
   const { runtime } = member.host;
-  const pause = life.nextRejoinPause(runtime.now());
-  runtime.cancel(life.rejoinTimer);
-  if (pause > 0) life.rejoinTimer = runtime.after(pause, () => joinPrepared(member));
+  const pause = life.nextRefetchPause(runtime.now());
+  runtime.cancel(life.refetchTimer);
+  if (pause > 0) life.refetchTimer = runtime.after(pause, () => joinPrepared(member));
   const when = pause === 0 ? '' : ` in ${pause} ms, because it had to do so shortly before`;
   emitStatus(member.stream, 'joining', `fetches the state anew${when}`);
   if (pause === 0) joinPrepared(member);
@@ -197,7 +197,7 @@ function cleanUp(member: LocalMember, why: Error, status: 'left' | 'excluded'): 
   failHeldReads(member, why);
   endFlushes(member, why);
   giveUp(member, why instanceof NotAMember ? why.why : why.message);
-  host.runtime.cancel(member.life.rejoinTimer);
+  host.runtime.cancel(member.life.refetchTimer);
   member.mailbox.clear();
   endTransfers(member, why.message);
   // for `afterStop`

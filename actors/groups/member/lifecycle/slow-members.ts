@@ -13,7 +13,7 @@ import { coreOf } from '../../../../lib/state/node.js';
 import { tell } from '../../host/host.js';
 import type { LocalMember } from '../../host/local-member.js';
 import type { Replica } from '../../host/replica/replica.js';
-import { beginRejoin } from './lifecycle.js';
+import { beginRefetch } from './lifecycle.js';
 
 /** How often the member is checked within `behindMax`. */
 const polls = 8;
@@ -62,5 +62,5 @@ function stepOut(member: LocalMember): void {
   log.warn(
     `the actor of '${group}' has been behind for ${millis} ms (limits.behindMax): it fetches the state anew. Make its function quicker, or raise that limit`,
   );
-  beginRejoin(member);
+  beginRefetch(member);
 }

@@ -28,7 +28,7 @@ import { adoptVersion } from '../versions/switching.js';
 import { cancelAll } from '../composing/effects.js';
 import { faultLine, items, kindCharsMax } from '../calling/fault-log.js';
 import { initialState } from '../calling/initial-state.js';
-import { beginLeave, beginRejoin } from './lifecycle.js';
+import { beginLeave, beginRefetch } from './lifecycle.js';
 
 /** Called when a user's function threw at an item. Resolves when the supervisor's decision is carried out. */
 export async function faulted(member: LocalMember, item: Taken, message: unknown, error: unknown): Promise<void> {
@@ -122,7 +122,7 @@ export async function resetMember(member: LocalMember): Promise<void> {
   const { view } = member.replica;
   const alone = member.settings.kind === 'plain' || (view ? view.members.length === 1 : member.replica.bootstrapper);
   // a durable actor that is alone gets the state from its log
-  if (!alone || member.isDurable) return beginRejoin(member);
+  if (!alone || member.isDurable) return beginRefetch(member);
   try {
     adoptVersion(member);
     const state = initialState(member);

@@ -13,9 +13,9 @@ import { ownerOfGroup } from '../../../../lib/shard-names.js';
 import type { Item } from '../../queues/mailbox.js';
 import { type LocalMember, schedule } from '../../host/local-member.js';
 import type { Budget } from '../../host/runtime/run-loop.js';
-import { rollBackCall } from '../calling/outcome.js';
+import { dropCall } from '../calling/outcome.js';
 import { awaitsFlush } from '../compaction/checkpoints.js';
-import { takeBack } from '../repairing/mutation-guard.js';
+import { undoChangesOfReaders } from '../repairing/mutation-guard.js';
 import { applyItem, finishBatch } from './pipeline.js';
 import { applyRun, isRun } from './runs.js';
 
@@ -34,7 +34,7 @@ function applyItems(member: LocalMember, budget: Budget): void {
   const { mailbox } = member;
   while (!mailbox.isEmpty) {
     const { first } = mailbox;
-    if (member.reads.guard?.kept && !isAboutReceipts(first)) takeBack(member);
+    if (member.reads.guard?.kept && !isAboutReceipts(first)) undoChangesOfReaders(member);
     const { stop } = member.replica.comparing;
     if (stop && first.kind === 'deliveries' && first.time >= stop.time) stop.run();
     if (first.kind === 'deliveries' && first.request?.wantsReply && isFull(member, first.request)) return pause(member);
@@ -93,6 +93,6 @@ async function continueAfter(member: LocalMember, pending: Promise<void>, budget
 /** Ends a batch that still waits for this promise, which will never settle. */
 export function abandonBatch(member: LocalMember, pending: Promise<void>): void {
   if (!member.batch.resume(pending)) return;
-  rollBackCall(member);
+  dropCall(member);
   finishBatch(member);
 }

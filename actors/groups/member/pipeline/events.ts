@@ -17,7 +17,7 @@ import { releaseAtLeave, releaseDurable, releaseStable } from '../answering/outp
 import { carryState } from '../merging/carried.js';
 import { takeState } from '../transfer/joiner.js';
 import { bootstrapState, rememberFormer } from '../lifecycle/bootstrap.js';
-import { advance, catchUp, finish } from '../lifecycle/lifecycle.js';
+import { advance, enterIncarnation, finish } from '../lifecycle/lifecycle.js';
 import { noteEnd, sendDispatched } from '../lifecycle/unsent-multicasts.js';
 import { endDigestsOf } from '../repairing/digests.js';
 import { endVerdictsOf, tellVerdicts } from '../repairing/omissions.js';
@@ -120,7 +120,7 @@ function takeRestart(member: LocalMember, undelivered: Undelivered): void {
   for (const multicasts of member.merging?.formerMulticasts.splice(0, 1) ?? []) failRest(multicasts, why);
   noteAway(member);
   // ends also the flushes that began since: they are about deliveries of the incarnation that is over
-  catchUp(member, why);
+  enterIncarnation(member, why);
 }
 
 function takeStatus(member: LocalMember, item: GroupItem & { kind: 'status' }): void {

@@ -15,7 +15,7 @@ import { delayDeadline } from '../composing/alarm.js';
 import { keepIfStopped } from '../composing/failed-messages.js';
 import { isIndirect } from '../composing/receiving.js';
 import { warnOfEndedTimer } from '../composing/warnings.js';
-import { rollBackCall } from '../calling/outcome.js';
+import { dropCall } from '../calling/outcome.js';
 import { beginLeave } from '../lifecycle/lifecycle.js';
 import { faulted } from '../lifecycle/supervision.js';
 import { noteLeftOut, noteViewThrown } from '../repairing/omissions.js';
@@ -26,7 +26,7 @@ import { publishView } from './views.js';
 /** Ends an item at which a function has thrown. Resolves when the supervisor's decision has been carried out. */
 export function failItem(member: LocalMember, item: Taken, message: unknown, error: unknown): Promise<void> {
   if (item.kind === 'delivery') return failDelivery(member, item, message, error);
-  rollBackCall(member);
+  dropCall(member);
   if (item.kind === 'view') noteThrown(member, item.view);
   return supervise(member, item, message, error, () => {
     // the view counts even though `onView` threw
@@ -49,12 +49,12 @@ export function failIfRejected(
 function failDelivery(member: LocalMember, item: Delivery, message: unknown, error: unknown): Promise<void> {
   // the local disk has failed, which is no fault of the message: the other replicas apply and answer it
   if (error instanceof DiskFailed && isDiscarding(member)) {
-    rollBackCall(member);
+    dropCall(member);
     discard(member, item);
     return Promise.resolve();
   }
   const kept = keepIfStopped(member, item) ? '; the message is kept as failed' : '';
-  rollBackCall(member);
+  dropCall(member);
   const threw = `its function threw: ${messageOfThrown(error)}${kept}`;
   noteThrown(member, item);
   // with an `onCrash`, that function may still answer the query

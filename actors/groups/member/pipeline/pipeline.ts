@@ -8,7 +8,10 @@
  *   at the sender          step                   what happens
  *   dispatchMessage ┬►     holdDispatch           backpressure: waits while the group's sends pile up at a slow target
  *                   └►     sendDispatch           messages/sending.ts checks, encodes and numbers it for the core.
- *                                                 `multicast` and `ask` (messages/asking.ts) begin there too
+ *                                                 A member's `multicast` and `ask` (messages/asking.ts) go there too
+ *
+ *   from a node without    messages/requesting.ts sends a *request* to one member, its *contact*. There
+ *   a member               messages/admission.ts asks the prop `accept`, and multicasts the request
  *
  *   the core (lib/group)   orders the multicast, and delivers it to every member in the same view.
  *                          node/transport-actor.ts steps the core, and node/effects.ts passes its items on
@@ -25,7 +28,8 @@
  *                          callFunction           `ctx.reply` goes to the core. `ctx.send` and `ctx.after` are staged
  *                     ┌─   finishDelivery         commitCall: the new state, and the staged effects (calling/outcome.ts)
  *                     │                           markApplied: the position, and the receipt's `delivered`
- *        if it throws └►   failItem               rollBackCall, markApplied, then the supervisor decides (failing.ts)
+ *        if it throws └►   failItem               dropCall: no effects, but changes in place stay. Then markApplied,
+ *                                                 and the supervisor decides (failing.ts)
  *   finishBatch            reportConsumed         flow control: gives the senders new credit
  *                          answerReads
  *                          relay, keepTime        the oldest member transmits sends and fires timers

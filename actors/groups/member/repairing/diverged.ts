@@ -2,7 +2,7 @@
  * What a replica does when it has found out that it differs from the others: it reports that and fetches their state.
  */
 import type { LocalMember } from '../../host/local-member.js';
-import { beginRejoin } from '../lifecycle/lifecycle.js';
+import { beginRefetch } from '../lifecycle/lifecycle.js';
 
 /**
  * Reports the difference and fetches the state anew. `where` says in words in which message or at which position this
@@ -18,5 +18,5 @@ export function diverged(member: LocalMember, where: string, position = member.r
   trace?.record({ e: 'diverged', g: group, v: String(replica.viewInfo?.id), pos: position });
   trace?.flush();
   if (stream.view) stream.subject.next({ kind: 'diverged', position, view: stream.view });
-  beginRejoin(member);
+  beginRefetch(member);
 }

@@ -37,7 +37,7 @@ import type { LocalMember } from '../../host/local-member.js';
 import type { MutationGuard } from '../../host/member-parts/reads.js';
 import { noteOf } from '../../host/registry.js';
 import { hasTablets } from '../compaction/capturing.js';
-import { beginRejoin } from '../lifecycle/lifecycle.js';
+import { beginRefetch } from '../lifecycle/lifecycle.js';
 
 /** The most entries of objects, lists, Maps and Sets that are recorded. 64 bytes count as one entry. */
 const entriesMax = 10_000;
@@ -112,7 +112,7 @@ function mutationGuardOf(member: LocalMember): MutationGuard | undefined {
 }
 
 /** Called before the function gets the state: undoes what readers have changed since the function last had it. */
-export function takeBack(member: LocalMember): void {
+export function undoChangesOfReaders(member: LocalMember): void {
   const { guard } = member.reads;
   if (!guard) return;
   check(member, guard, false);
@@ -175,7 +175,7 @@ function renewLater(member: LocalMember, guard: MutationGuard): void {
 
 /** Undoes what readers have changed, and records the state anew. */
 export function renewRecord(member: LocalMember): void {
-  takeBack(member);
+  undoChangesOfReaders(member);
   handOver(member);
 }
 
@@ -259,7 +259,7 @@ function check(member: LocalMember, guard: MutationGuard, isRead: boolean): void
   // if this is the only member, the changed state is the state of the group
   if ((member.replica.viewInfo?.members.length ?? 0) < 2) return;
   noteOf(member, 'error', 'changed', `${what}: it fetches the state anew. ${remedy}`);
-  beginRejoin(member);
+  beginRefetch(member);
 }
 
 /** True if the state holds one of these objects. Undefined if it would take too long to find out. */

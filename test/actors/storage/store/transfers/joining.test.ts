@@ -2,7 +2,7 @@
 import test from 'ava';
 import { must } from '../../../../../lib/assert.js';
 import type { NodeId } from '../../../../../lib/ids.js';
-import { beginRejoin } from '../../../../../actors/groups/member/lifecycle/lifecycle.js';
+import { beginRefetch } from '../../../../../actors/groups/member/lifecycle/lifecycle.js';
 import { send } from '../../../../../actors/groups/messages/sending.js';
 import { Copy } from '../../../../../actors/sharding/fetching/copy.js';
 import { emptyTablet } from '../../../../../actors/storage/store/tablets/tablets.js';
@@ -117,7 +117,7 @@ test('a copy with other rows gives way to all rows of the donor', async (t) => {
   const kit = await filled(t);
   const { domain, tap, host, expectWhole } = kit;
   await domain.until(volumeAt(kit, 'c').fill([['stray', 1]]));
-  beginRejoin(must(host('c').members.get(group), 'a member'));
+  beginRefetch(must(host('c').members.get(group), 'a member'));
   await domain.advance(1000);
   await expectWhole();
   t.true(tap.before > allBytes / 8 && tap.before < allBytes / 2 && tap.joining === 0, JSON.stringify(tap));
@@ -168,7 +168,7 @@ test("changes beyond the bound go into a copy's own volume, and never into that 
 secondTier('rows reach a joiner whose own multicasts wait for them', async (t) => {
   const { domain, host, expectWhole } = await filled(t);
   const member = must(host('c').members.get(group), 'a member');
-  beginRejoin(member);
+  beginRefetch(member);
   send(member, [null, 'count'], 'total', true);
   await domain.until(() => member.phase.kind === 'active', 2000);
   await expectWhole();
