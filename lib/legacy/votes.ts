@@ -185,7 +185,8 @@ function ledgerOf({ groupRecords, ended }: Pick<Of<typeof afterConfig>, 'groupRe
     const members = former.map(({ id, joined, last }) => ({ node: idOf(id), joined, last }));
     return [name, { former: members, ...rest }] as const;
   });
-  return { groupRecords: new Map(records), ended: ended.map(domainOf) };
+  // these releases took every ended lineage for one that the domain continues
+  return { groupRecords: new Map(records), ended: ended.map(domainOf), isContinued: ended.length > 0 };
 }
 
 function configChangeOf({ number, changes }: Of<typeof configChange>, times: Times): ConfigChange {

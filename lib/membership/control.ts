@@ -57,11 +57,6 @@ export class Control {
   readonly log: ConfigChange[] = [];
   /** The past of the domain's durable groups. The data plane reads and shortens it. */
   ledger: Ledger = createLedger();
-  /**
-   * Lineages whose end newcomers without logs have told of. This domain continues none of them, so they stay out of the
-   * ledger, where they would let its directories join another history (P10).
-   */
-  endedElsewhere: readonly DomainId[] = [];
   /** True if this node knows that the domain may have groups. */
   complete = false;
   /** True if an operator has told this node to go on without the voters that the founding waits for. */
@@ -215,9 +210,4 @@ export function lastResort({ options }: Control): Millis {
 /** What this node knows of a node of its configuration. */
 export function signalsOf(m: Control, node: NodeInfo): Peer {
   return must(m.peers.get(node.incarnation), 'everybody in the state is watched');
-}
-
-/** True if this node knows that nobody will bring that lineage back. */
-export function knowsEndOf({ ledger, endedElsewhere }: Control, lineage: DomainId): boolean {
-  return ledger.ended.includes(lineage) || endedElsewhere.includes(lineage);
 }

@@ -249,18 +249,19 @@ const spelledLedger = struct({
     groupsMax,
   ),
   ended: list(domain, endedDomainsMax),
+  isContinued: bool,
 });
 
 const ledger: WireCodec<Ledger> = {
-  write: (w, { groupRecords, ended }) =>
+  write: (w, { groupRecords, ...rest }) =>
     spelledLedger.write(w, {
       groupRecords: [...groupRecords].map(([name, groupRecord]) => ({ name, ...groupRecord })),
-      ended,
+      ...rest,
     }),
   read: (r) => {
-    const { groupRecords, ended } = spelledLedger.read(r);
+    const { groupRecords, ...rest } = spelledLedger.read(r);
     mustDiffer("a group's record twice", groupRecords, ({ name }) => name);
-    return { groupRecords: new Map(groupRecords.map(({ name, ...groupRecord }) => [name, groupRecord])), ended };
+    return { groupRecords: new Map(groupRecords.map(({ name, ...groupRecord }) => [name, groupRecord])), ...rest };
   },
 };
 

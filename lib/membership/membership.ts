@@ -30,7 +30,7 @@ import { noteSought, onHello, onOffer } from './admitting.js';
 import { takeRequest } from './batch.js';
 import { join, noteCandidate, noteContact, noteLocalProbe, onInvitation, onReply, discover } from './bootstrap.js';
 import { catchUp, noteNumber, onAsk, onConfigChanges, onForgotten } from './catching-up.js';
-import { knowsEndOf, unicast, replyTo, memberOf, lastResort, peerOf, wake, Control, isMember } from './control.js';
+import { unicast, replyTo, memberOf, lastResort, peerOf, wake, Control, isMember } from './control.js';
 import { askForDeaths, countDeath, noteStall } from './deaths.js';
 import { awake, hear, muteFrom, noteBacklog, silentSince } from './detector.js';
 import { noteWanted } from './exemptions.js';
@@ -197,7 +197,7 @@ function stepInward(m: Control, from: Sender, message: InwardMessage, now: Milli
 function onHeartbeat(m: Control, from: Sender, message: ControlMessageOf<'heartbeat'>, now: Millis): void {
   if (m.config === null || message.domain !== m.config.id) {
     // a survivor without a quorum may still wait for a lineage that this member knows to have ended
-    if (message.size === 0 && m.config !== null && knowsEndOf(m, message.domain))
+    if (message.size === 0 && m.config !== null && m.ledger.ended.includes(message.domain))
       unicast(m, replyTo(m, from), { kind: 'ended', domain: message.domain });
     const discoveredDomain = noteDomain(m, message, now);
     const own = m.config === null ? m.recovered?.config : null;

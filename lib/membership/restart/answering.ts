@@ -5,12 +5,12 @@
  */
 import { assertNever } from '../../assert.js';
 import type { DomainId, Millis } from '../../ids.js';
-import { endedDomainsMax, nodesMax } from '../../limits.js';
+import { nodesMax } from '../../limits.js';
 import { denialOf, numberFor } from '../admitting.js';
 import { holdUntil, yieldTurn } from '../backoff.js';
 import { mayAnswer, onConfigChanges, onForgotten } from '../catching-up.js';
 import { accept, promise } from '../consensus.js';
-import { knowsEndOf, log, unicast, jittered, replyTo, wake, type Control } from '../control.js';
+import { log, unicast, jittered, replyTo, wake, type Control } from '../control.js';
 import { hasJoined } from '../config-change-log.js';
 import { isComponent } from '../domain-ids.js';
 import { onFates } from '../inquiring.js';
@@ -27,7 +27,7 @@ import { holdersOf } from '../roster.js';
 import { wayTo, nodeOf } from '../configuration.js';
 import { endLineage, isForming } from './ending.js';
 import { RecoveredState } from './recovered-state.js';
-import { addUnknown, followInLedger, noteEnded } from './ledger.js';
+import { addUnknown, followInLedger } from './ledger.js';
 import { callerOf, presenceOf } from './presence.js';
 import { hasForked, knownConfigChanges, knownConfig, moveOn, type ConfigSnapshot } from './votes.js';
 
@@ -73,7 +73,7 @@ function onCall(m: Control, message: ControlMessageOf<'call'>, now: Millis): voi
   const { domain, number, who, attempt } = message;
   dropEmptyLineage(m, domain, now);
   const config = knownConfig(m);
-  if (config?.id !== domain && knowsEndOf(m, domain)) {
+  if (config?.id !== domain && m.ledger.ended.includes(domain)) {
     // a caller says hello too, but never bootstraps, and may not hear this answer (J13)
     if (m.phase.kind === 'discovering' && m.phase.candidates.has(who.incarnation))
       m.phase.candidates.set(who.incarnation, -Infinity);
@@ -191,10 +191,7 @@ function enterWith(m: Control, { config, configChanges, ledger }: ConfigSnapshot
 function takeAsMember(m: Control, { config, configChanges, ledger }: ConfigSnapshot, now: Millis): void {
   if (m.config?.id !== config.id) return;
   onConfigChanges(m, configChanges, now);
-  const hasLogs = addUnknown(m.ledger, { ...ledger, ended: [] }, true);
-  // only a newcomer sends no changes
-  if (hasLogs || configChanges.length > 0) noteEnded(m.ledger, ledger.ended);
-  else m.endedElsewhere = [...new Set([...m.endedElsewhere, ...ledger.ended])].slice(-endedDomainsMax);
+  addUnknown(m.ledger, ledger, true);
   if (configChanges.length > 0 && !m.suspicion.quorate)
     onForgotten(m, { kind: 'forgotten', domain: config.id, number: config.number, member: 'out' });
 }
