@@ -62,8 +62,10 @@ export function invitationFault(m: Control, domain: DomainId, used: readonly Dat
 export function awaitRunningDomain(m: Control, recovered: RecoveredState, now: Millis): void {
   const { voters, dataDirectory: own } = m.profile;
   if (voters > 0 || own === null || m.options.former || m.phase.kind !== 'discovering') return;
-  const isInvited = m.discoveredDomains.values().some(({ contact }) => contact !== null);
-  if (isInvited || m.options.showsOnlyOtherDirectories?.(own.id) !== true) return;
+  const isAnswering = m.discoveredDomains
+    .values()
+    .some(({ contact, heardAt }) => contact !== null && now - heardAt <= m.options.timeout);
+  if (isAnswering || m.options.showsOnlyOtherDirectories?.(own.id) !== true) return;
   // one look may miss a member, so several in a row have to find none
   holdUntil(m, Math.max(m.backoff.quietUntil, now + heartbeatsHeardFor * m.options.heartbeat));
   if (now < Math.max(recovered.tellAt, recovered.since + m.options.timeoutMax)) return;

@@ -24,7 +24,7 @@ export class Listing {
   /** The ids of the data directories that this node's domain runs on. Undefined while the node is no member. */
   directories: readonly string[] | undefined;
 
-  /** `places`: where the process meets others, such as a multicast group, or its own address and its seeds. */
+  /** `places`: where the process meets others, such as a multicast group. Over TCP: its own address, then its seeds. */
   constructor(
     readonly transport: ListedTransport,
     readonly domain: string,
@@ -40,7 +40,7 @@ export class Listing {
       ...this.#accepted.map((key) => this.#host('accepts', key)),
       this.#host('uses', this.#used),
       ...(this.directories ?? []).map((id) => this.#host('directory', id)),
-      ...(this.directories ? [this.#host('member')] : []),
+      ...(this.directories ? [this.#host('member at', this.places[0])] : []),
       this.#host('mark'),
     ];
   }
@@ -72,11 +72,9 @@ export class Listing {
     return this.#shows(node, 'uses', [noKey]) ? 'no key' : 'another key';
   }
 
-  /** True if this process would meet members of a running domain, and none of them shows the directory with this id. */
+  /** True if members of a running domain listen where this process looks, and none of them shows the directory with this id. */
   showsOnlyOtherDirectories(sightings: readonly Sighting[], id: string): boolean {
-    const members = this.nodesIn(sightings).filter(
-      (node) => this.#shows(node, 'place', this.places) && this.#shows(node, 'member', ['']),
-    );
+    const members = this.nodesIn(sightings).filter((node) => this.#shows(node, 'member at', this.places));
     return members.length > 0 && !members.some((node) => this.#shows(node, 'directory', [id]));
   }
 

@@ -122,3 +122,13 @@ secondTier.serial('a process joins no second domain beside the one that uses its
   const failure = await told(run('c', { directory: books, ...apart(c, b) }), 'failure');
   t.regex(String(failure['message']), /in use by a process that it cannot hear/);
 });
+
+secondTier.serial('a restart does not wait for a domain with which it shares only a seed that is down', async (t) => {
+  const { join: start, books } = projects(t);
+  const [own, other, seed] = await threePorts();
+  const earlier = await start('books', { directory: books, ...apart(own, seed) });
+  await call(earlier, 'set ann in');
+  await kill(earlier);
+  await start('other', apart(other, seed));
+  t.like(await call(await start('books', { directory: books, ...apart(own, seed) }), 'fetch ann'), { value: 'in' });
+});
