@@ -12,7 +12,7 @@ import type { Codec } from '../../storage/codec/own-codec.js';
 import { Mailbox } from '../queues/mailbox.js';
 import type { OwnMulticasts } from '../queues/receipts.js';
 import type { Host } from './host.js';
-import { Batch } from './member-parts/batch.js';
+import { MailboxBatch } from './member-parts/batch.js';
 import type { Behavior, Versioning } from './member-parts/behavior.js';
 import type { CallHistory } from './member-parts/call-history.js';
 import { UserFlushes } from './member-parts/flushes.js';
@@ -62,7 +62,7 @@ export interface LocalMember extends Spawned {
   readonly sending: Sending;
   /** What the core has delivered, and the actor has not applied yet. */
   readonly mailbox: Mailbox;
-  readonly batch: Batch;
+  readonly batch: MailboxBatch;
   readonly stream: GroupStream;
   readonly reads: Reads;
   readonly flushes: UserFlushes;
@@ -79,7 +79,7 @@ export function createMember(spawned: Spawned): LocalMember {
   return {
     sending: new Sending(),
     mailbox: new Mailbox(),
-    batch: new Batch(),
+    batch: new MailboxBatch(),
     stream: new GroupStream(),
     reads: new Reads(),
     flushes: new UserFlushes(),

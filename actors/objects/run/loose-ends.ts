@@ -1,9 +1,10 @@
 /**
  * Keeps a forgotten `await` from committing half of a transaction (rule Y3).
  *
- * A run does not return while a promise that the library has given it is open. It fails by an error that nothing has
- * handled. The library's own promises tell of those by themselves. For all others, such as that of an async helper, it
- * needs the process's word. Where that may not come, a run fails if its method returns while any is open.
+ * A *run* is one execution of a method. It does not end while a promise that the library has given it is pending, and an
+ * unhandled rejection makes it fail. The library's own promises report their rejections to the run. For all others, such
+ * as that of an async helper, the run depends on the process's `unhandledRejection` event. Where that event may not
+ * reach it, a run fails if its method returns while any such promise is pending.
  */
 import type { Environment } from '../../groups/api/index.js';
 import { nextTurn } from '../../groups/host/runtime/sleep.js';

@@ -21,7 +21,7 @@ export interface Ending extends Outcome {
   readonly release?: (() => void) | undefined;
   /** The journal, if it stays. */
   readonly kept?: JournalRecord;
-  /** True if it has failed with traces and its journal is gone, so that it must never run again. */
+  /** True if the call has failed after some of its effects, and its journal is gone. A retry would repeat them. */
   readonly isSpent?: boolean;
   /** True if its object was removed after the call had begun. */
   readonly hasOutlived?: boolean;

@@ -300,7 +300,7 @@ test('a joiner says that it never had the messages from before its time, and wai
   clearOmissions(replica.comparing, 5);
   const omissions = omissionsOf(replica);
   const view = { members: ['a#1', 'b#2', 'c#3'].map((id) => ({ id, joined: 1 })) };
-  const member = { replica, outbox: { node: 'c#3' }, phase: 'joining' } as unknown as LocalMember;
+  const member = { replica, multicasts: { node: 'c#3' }, phase: 'joining' } as unknown as LocalMember;
   const say = (said: unknown): void => {
     const payload = internal(kindVerdict, encode(said, noRefs));
     takeVerdicts(member, { payload, from: view.members[1], view } as unknown as Delivery);

@@ -1,7 +1,7 @@
 /** Whether a member's actor is at work. It applies its mailbox in *batches*, and has at most one at a time. */
 
 /** The present batch of a member: see member/pipeline/batch.ts. */
-export class Batch {
+export class MailboxBatch {
   #state: 'none' | 'runnable' | 'running' = 'none';
   #awaited: Promise<void> | undefined;
 

@@ -17,7 +17,7 @@ export class NodeLife {
   readonly ready: Deferred = deferred();
   /** Resolves when the node has ended, and has closed its files and sockets. */
   readonly left: Deferred = unwatched();
-  readonly departure = new Departure();
+  readonly departure = new GracefulLeave();
   /** For `readiness`: the checks added with `Environment.onReadiness`, and whether the node has ever been ready. */
   readonly readiness = { probes: new Set<() => string | undefined>(), wasReady: false };
   #phase: NodePhase = 'opening';
@@ -107,7 +107,7 @@ export class NodeLife {
 export type Finish = () => Promise<unknown> | undefined;
 
 /** What a graceful leave waits for, for how long, and what it has left behind. node/finishing.ts carries it out. */
-export class Departure {
+export class GracefulLeave {
   /** The functions that tools have added with `Environment.onLeave`. */
   readonly finishers = new Set<Finish>();
   #deadline = Infinity;

@@ -24,6 +24,11 @@ export class Extensions {
     return this.#byClass.getOrInsertComputed(key, () => (create ? create() : Reflect.construct(key, [])));
   }
 
+  /** Removes the instance of this class, if there is one. */
+  delete(key: ExtensionClass<unknown>): void {
+    this.#byClass?.delete(key);
+  }
+
   /** Makes this the instance of its class, in place of any earlier one. */
   set<Extension>(key: ExtensionClass<Extension>, extension: Extension): void {
     (this.#byClass ??= new Map()).set(key, extension);

@@ -52,6 +52,7 @@ export function beginRounds(member: LocalMember, view: ViewInfo): void {
   for (const { member: left } of view.left) comparing.differences?.delete(left.id);
   if (comparing.forPeers && peers[0] === member.host.incarnation.id)
     member.extensions.set(Leader, new Leader(member, view));
+  else member.extensions.delete(Leader);
 }
 
 /** Called after each batch. */
