@@ -82,7 +82,7 @@ export function memberWithoutNode(group: string, loggedCodec: string, { restore,
     behavior: { restore },
     mailbox: { entries: [] },
     codec: loggedCodec === codecName ? codecOf(undefined, shownRefs) : codec ? codecOf(codec, shownRefs) : asBytes,
-    replica: { ...new Replica(loggedCodec !== codecName), isRecovering: true },
+    replica: new Replica(loggedCodec !== codecName).copy({ isRecovering: true }),
     host: {
       runtime: { scheduler: { defer: setImmediate } },
       refs: shownRefs,
@@ -102,7 +102,7 @@ export function memberWithoutNode(group: string, loggedCodec: string, { restore,
 
 /** Puts such a member into a view of its log. */
 export function setLoggedView({ replica, group }: LocalMember, info: ViewInfo, rules: Rules): void {
-  replica.viewInfo = info;
-  replica.view = viewOf(info, ({ name, id }) => ({ name, id, ref: standIn('member', group, id) }));
-  noteRules(replica.view, rules);
+  const view = viewOf(info, ({ name, id }) => ({ name, id, ref: standIn('member', group, id) }));
+  replica.replayView(info, view);
+  noteRules(view, rules);
 }

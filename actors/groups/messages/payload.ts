@@ -145,7 +145,7 @@ export function takeInternal(member: LocalMember, { payload }: Delivery): void {
 export function waitingMessages(member: LocalMember): unknown[] {
   const { replica } = member;
   const structures = replica.structures && copyTable(replica.structures);
-  const ahead = { ...member, replica: { ...replica, structures } };
+  const ahead = { ...member, replica: replica.copy({ structures }) };
   const messages: unknown[] = [];
   for (const item of member.mailbox.deliveries().filter(({ request }) => !request?.repeated)) {
     try {

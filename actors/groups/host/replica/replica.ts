@@ -8,7 +8,7 @@
  */
 import type { Hash } from 'node:crypto';
 import type { Step } from '../../../../lib/durable/replay.js';
-import type { Deliveries, TransferToken, ViewInfo } from '../../../../lib/events.js';
+import type { Deliveries, TransferToken, ViewInfo, Delivery } from '../../../../lib/events.js';
 import type { Feed } from '../../../storage/codec/feed.js';
 import type { SnapshotDecoder } from '../../../storage/codec/snapshot.js';
 import { StructureTable } from '../../../storage/codec/structures.js';
@@ -27,6 +27,15 @@ import type { LeaveProbes } from './leave-probes.js';
 export interface HistoryPoint {
   readonly view: number;
   readonly position: number;
+}
+
+/** Where a replica stands in its group's history. */
+interface Place {
+  position: number;
+  time: number;
+  view: View | undefined;
+  viewInfo: ViewInfo | undefined;
+  me: ViewMember | undefined;
 }
 
 /** The state of a member during one membership. */
@@ -63,16 +72,6 @@ export class Replica {
    * member/pipeline/first-write.ts.
    */
   hasMessages = false;
-  /** The position of the last delivery. */
-  position = 0;
-  /** The latest time among the deliveries. */
-  time = 0;
-  view: View | undefined;
-  viewInfo: ViewInfo | undefined;
-  /** This member in the view. */
-  me: ViewMember | undefined;
-  /** Bytes that the actor has consumed and not yet reported to the core. */
-  consumed = 0;
   /** The shapes of objects in the group's messages; undefined if the user gave the group a codec. */
   readonly structures: StructureTable | undefined;
   readonly comparing = new Comparing();
@@ -81,10 +80,87 @@ export class Replica {
   /** The version vector of the state. Only in a partitionable group. */
   ancestry: Ancestry | undefined;
 
+  #place: Place = { position: 0, time: 0, view: undefined, viewInfo: undefined, me: undefined };
+  #consumed = 0;
+
   /** Set `hasCodec` if the user gave the group a codec. */
   constructor(hasCodec: boolean, state?: unknown) {
     this.state = state;
     this.structures = hasCodec ? undefined : new StructureTable();
+  }
+
+  /** The position of the last delivery. */
+  get position(): number {
+    return this.#place.position;
+  }
+
+  /** The latest time among the deliveries. */
+  get time(): number {
+    return this.#place.time;
+  }
+
+  /** The current view, as users see it. */
+  get view(): View | undefined {
+    return this.#place.view;
+  }
+
+  /** The same, as the core has delivered it. */
+  get viewInfo(): ViewInfo | undefined {
+    return this.#place.viewInfo;
+  }
+
+  /** This member in the view. */
+  get me(): ViewMember | undefined {
+    return this.#place.me;
+  }
+
+  /** Bytes that the actor has consumed and not yet reported to the core. */
+  get consumed(): number {
+    return this.#consumed;
+  }
+
+  /** Moves on to a view that the core has delivered. */
+  enterView(info: ViewInfo, view: View): void {
+    const time = Math.max(this.time, info.time);
+    this.#place = { position: info.position, time, view, viewInfo: info, me: view.members[view.rank] };
+  }
+
+  /** Sets the view for the calls that replay a log. The position and the time stay. */
+  replayView(info: ViewInfo, view: View): void {
+    this.#place.viewInfo = info;
+    this.#place.view = view;
+  }
+
+  /** Called at the end of a replay, and at that of the membership. */
+  leaveView(): void {
+    this.#place.view = this.#place.viewInfo = undefined;
+  }
+
+  /** Moves on to the position of a multicast that is about to be applied. */
+  moveTo(position: number): void {
+    this.#place.position = position;
+  }
+
+  /** Moves past a delivery, and counts its bytes. Only multicasts in total order have a position. */
+  pass({ start, end, time, position }: Delivery): void {
+    const place = this.#place;
+    this.#consumed += end - start;
+    if (time > place.time) place.time = time;
+    if (position > 0) place.position = position;
+  }
+
+  /** Returns {@link consumed}, and counts anew. */
+  takeConsumed(): number {
+    const bytes = this.#consumed;
+    this.#consumed = 0;
+    return bytes;
+  }
+
+  /** A replica at the same place, with these fields changed. It shares the objects in all other fields with this one. */
+  copy(changes: Partial<Pick<Replica, 'isRecovering' | 'structures'>> = {}): Replica {
+    const copy = Object.assign(new Replica(true), this, changes);
+    copy.#place = { ...this.#place };
+    return copy;
   }
 }
 

@@ -72,7 +72,8 @@ export function recoverFrom(member: LocalMember, wal: WriteAheadLog, log: OpenLo
     } finally {
       replica.isRecovering = false;
       replica.stepsAhead = undefined;
-      replica.view = replica.viewInfo = replica.comparing.forLog = undefined;
+      replica.leaveView();
+      replica.comparing.forLog = undefined;
     }
     if (recovery.fault !== undefined && !wal.isOver) reject(recovery, recovery.fault, checksum !== undefined);
     noteReplica(member, { kind: isOver(recovery) ? 'state-failed' : 'state-installed' });
@@ -157,9 +158,9 @@ async function readLog(recovery: LogRecovery, { writer }: OpenLog, records: numb
 function takeStep(recovery: LogRecovery, step: Exclude<Step, Deliveries>): Promise<void> | undefined {
   const { member, token } = recovery;
   if (step.kind === 'chunk') return restoreChunk(member, { ...step, kind: 'state', token });
-  member.replica.viewInfo = step.info;
-  member.replica.view = viewOf(step.info, memberMaker(member.host, member.group));
-  noteRules(member.replica.view, step.rules);
+  const view = viewOf(step.info, memberMaker(member.host, member.group));
+  member.replica.replayView(step.info, view);
+  noteRules(view, step.rules);
   return step.kind === 'view' ? skippingFaults(recovery, applyView, step.info) : undefined;
 }
 

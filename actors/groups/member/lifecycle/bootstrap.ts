@@ -94,7 +94,7 @@ function mayLackWrites({ behavior, sharded }: LocalMember, { wasAlone, previous 
 
 /** Applies the multicasts that an earlier membership left undelivered to its state, without replies or events. */
 async function withRest(member: LocalMember, replica: Replica): Promise<Replica> {
-  const earlier = { ...member, replica: { ...replica, isRecovering: true } };
+  const earlier = { ...member, replica: replica.copy({ isRecovering: true }) };
   adoptVersion(earlier, replica.version);
   for (const item of (replica.rest ?? []).flatMap(eachOf)) {
     try {
@@ -128,7 +128,7 @@ export function rememberFormer(member: LocalMember, undelivered: Undelivered): v
     dispatched: [...(former?.dispatched ?? []), ...dispatched],
     forced: forced || (former?.forced === true && !isUsable),
     isDisplaced: isDisplaced || (former?.isDisplaced === true && !isUsable),
-    replica: isUsable ? replica.rest && { ...replica } : former?.replica,
+    replica: isUsable ? replica.rest && replica.copy() : former?.replica,
     wasAlone: isUsable ? view?.members.length === 1 : former?.wasAlone === true,
   };
 }

@@ -137,7 +137,8 @@ function joinGroup(member: LocalMember): void {
 /** Aborts whatever depends on a membership that has ended: a running `restore`, delayed results, and flushes. */
 function endMembership(member: LocalMember, why: string): void {
   const { replica, stream, group } = member;
-  replica.view = replica.viewInfo = stream.view = undefined;
+  replica.leaveView();
+  stream.view = undefined;
   abandonState(member, why);
   failHeldOutput(member, why);
   // after a partition they wait for the merge instead

@@ -93,10 +93,8 @@ function publishDelivery({ stream }: LocalMember, item: Delivery, message: unkno
  */
 export function markApplied(member: LocalMember, item: Delivery): void {
   const { replica } = member;
-  replica.consumed += item.end - item.start;
-  if (item.time > replica.time) replica.time = item.time;
+  replica.pass(item);
   if (item.position > 0) {
-    replica.position = item.position;
     if (member.merging && !isInternal(item)) noteMulticast(member, item);
     if (member.props.digests && (!isInternal(item) || isIndirect(item)))
       noteApplied(member, member.props.digests, item);

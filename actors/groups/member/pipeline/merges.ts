@@ -25,7 +25,7 @@ import { markApplied } from './delivering.js';
  */
 export async function takeCarried(member: LocalMember, merging: Merging, item: Delivery): Promise<void> {
   const errors: unknown[] = [];
-  member.replica.position = item.position;
+  member.replica.moveTo(item.position);
   for (const other of unpackCarried(item.payload)) {
     if (contains(ancestryOf(member).contents, other.contents)) continue;
     try {

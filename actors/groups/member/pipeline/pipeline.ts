@@ -189,9 +189,8 @@ function isIdle({ mailbox, replica, sending }: LocalMember): boolean {
  * incarnation of the node are left out, because the present core never delivered them.
  */
 function reportConsumed(member: LocalMember): void {
-  if (member.replica.consumed === 0) return;
-  const bytes = member.replica.consumed;
-  member.replica.consumed = 0;
+  const bytes = member.replica.takeConsumed();
+  if (bytes === 0) return;
   const isInIncarnation = !isGone(member) && isCurrent(member);
   const { core } = member.host.incarnation;
   if (!isInIncarnation || (core && consumeQuietly(core, member.group, bytes))) return;

@@ -63,11 +63,7 @@ function enterNewView(member: LocalMember, info: ViewInfo): Promise<void> | unde
   const before = new Map(replica.view?.members.map((one) => [one.id, one]));
   const make = memberMaker(host, member.group);
   const view = viewOf(info, (one) => before.get(one.id) ?? make(one), replica.ancestry?.missing);
-  replica.view = view;
-  replica.viewInfo = info;
-  replica.me = view.members[view.rank];
-  replica.position = info.position;
-  replica.time = Math.max(replica.time, info.time);
+  replica.enterView(info, view);
   enterView(member, info);
   beginRounds(member, info);
   const { onView } = member.behavior;
