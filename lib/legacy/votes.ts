@@ -185,8 +185,7 @@ function ledgerOf({ groupRecords, ended }: Pick<Of<typeof afterConfig>, 'groupRe
     const members = former.map(({ id, joined, last }) => ({ node: idOf(id), joined, last }));
     return [name, { former: members, ...rest }] as const;
   });
-  // these releases took every ended lineage for one that the domain continues
-  return { groupRecords: new Map(records), ended: ended.map(domainOf), isContinued: ended.length > 0 };
+  return { groupRecords: new Map(records), ended: ended.map(domainOf) };
 }
 
 function configChangeOf({ number, changes }: Of<typeof configChange>, times: Times): ConfigChange {

@@ -30,16 +30,8 @@ import { type InDomain, type Phase, Discovering } from './phase.js';
 import { createRandom, draw, type Random } from './random.js';
 import type { RecoveredState } from './restart/recovered-state.js';
 import { createLedger, type Ledger } from './restart/ledger.js';
-import {
-  isLarge,
-  nodeByIncarnation,
-  profileOf,
-  type Config,
-  type NodeInfo,
-  type Profile,
-  type Seat,
-  type ConfigChange,
-} from './configuration.js';
+import { isLarge, nodeByIncarnation, profileOf } from './configuration.js';
+import type { Config, NodeInfo, Profile, Seat, ConfigChange } from './configuration.js';
 
 /** The control plane of one node. */
 export class Control {

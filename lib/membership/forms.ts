@@ -249,19 +249,18 @@ const spelledLedger = struct({
     groupsMax,
   ),
   ended: list(domain, endedDomainsMax),
-  isContinued: bool,
 });
 
 const ledger: WireCodec<Ledger> = {
-  write: (w, { groupRecords, ...rest }) =>
+  write: (w, { groupRecords, ended }) =>
     spelledLedger.write(w, {
       groupRecords: [...groupRecords].map(([name, groupRecord]) => ({ name, ...groupRecord })),
-      ...rest,
+      ended,
     }),
   read: (r) => {
-    const { groupRecords, ...rest } = spelledLedger.read(r);
+    const { groupRecords, ended } = spelledLedger.read(r);
     mustDiffer("a group's record twice", groupRecords, ({ name }) => name);
-    return { groupRecords: new Map(groupRecords.map(({ name, ...groupRecord }) => [name, groupRecord])), ...rest };
+    return { groupRecords: new Map(groupRecords.map(({ name, ...groupRecord }) => [name, groupRecord])), ended };
   },
 };
 

@@ -94,7 +94,7 @@ function goesOnInstead(m: Control, config: Config, id: DomainId, other: Discover
 
 /** True if this process brings another history to a domain that runs, or that only waits for its quorum. */
 function isIntruding(m: Control, config: Config, id: DomainId, other: DiscoveredDomain, now: Millis): boolean {
-  const isWaiting = id !== config.id && other.precedence?.isComplete === true && !m.ledger.isContinued;
+  const isWaiting = id !== config.id && other.precedence?.isComplete === true && m.ledger.ended.length === 0;
   return m.config === null && (isWaiting || isRunning(m, other, now)) && isOtherHistory(m, config, id, other);
 }
 
@@ -140,7 +140,7 @@ function isOtherHistory(m: Control, config: Config, id: DomainId, other: Discove
  * joins, and the logs decide whether they belong to one history (P9, P10).
  */
 function mayBeSibling({ ledger }: Control, config: Config, id: DomainId): boolean {
-  return id !== config.id && ledger.isContinued && !ledger.ended.includes(id);
+  return id !== config.id && ledger.ended.length > 0 && !ledger.ended.includes(id);
 }
 
 /** A heartbeat shows that another domain has precedence over this node's own. */

@@ -173,7 +173,7 @@ export function takeConfigSnapshot(m: Control, configSnapshot: ConfigSnapshot, n
   }
 }
 
-/** Enters the domain, and tells its nodes of the durable groups and ended lineages that only this node knows. */
+/** Enters the domain. If this node brings durable groups from another lineage, it tells the other nodes of them. */
 function enterWith(m: Control, { config, configChanges, ledger }: ConfigSnapshot, now: Millis): void {
   const { recovered } = m;
   if (recovered?.config) followInLedger(m.ledger, recovered.config, config);

@@ -23,7 +23,7 @@ import { hasEnded } from '../fates.js';
 import { foundersLacking } from '../founding.js';
 import { isReplaced } from '../liveness-connections.js';
 import { type Presence, RecoveredState } from './recovered-state.js';
-import { closeLedger, noteGivenUp } from './ledger.js';
+import { closeLedger, noteEnded } from './ledger.js';
 import { presenceOf, unaccountedFor } from './presence.js';
 import { isProvisional } from './provisional.js';
 
@@ -99,7 +99,7 @@ interface Abandonment {
 export function giveUp(m: Control, config: Config, { isFinal, sequel, ...ending }: Abandonment): void {
   const recovered = (m.recovered ??= new RecoveredState(0));
   closeLedger(m.ledger, config, ending.forced !== undefined);
-  if (isFinal) noteGivenUp(m.ledger, [config.id]);
+  if (isFinal) noteEnded(m.ledger, [config.id]);
   recovered.isGivenUp = true;
   recovered.kept = null;
   if (m.phase.kind === 'member') m.outputs.push({ kind: 'excluded', why: ending.why, config });

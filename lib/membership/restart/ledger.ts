@@ -38,10 +38,8 @@ export interface GroupRecord {
 export interface Ledger {
   /** By the group's name. */
   readonly groupRecords: Map<string, GroupRecord>;
-  /** Lineages of the domain that nobody will bring back, oldest first. Any node may have told of them. */
+  /** Earlier lineages of the domain that nobody will bring back, oldest first. */
   ended: readonly DomainId[];
-  /** True if durable groups have come over from a lineage that has ended. Another lineage may continue the same (P10). */
-  isContinued: boolean;
 }
 
 /** The past of a group that has none. */
@@ -49,7 +47,7 @@ export const emptyGroupRecord: GroupRecord = { former: [], isWhole: true, forced
 
 /** A ledger that knows nothing. */
 export function createLedger(): Ledger {
-  return { groupRecords: new Map(), ended: [], isContinued: false };
+  return { groupRecords: new Map(), ended: [] };
 }
 
 /** True if a ledger knows nothing. */
@@ -116,13 +114,8 @@ export function closeLedger(ledger: Ledger, config: Config, isForced: boolean): 
   }
 }
 
-/** Notes the end of lineages whose votes this node has held. The ledger's durable groups go on in the next one. */
-export function noteGivenUp(ledger: Ledger, lineages: readonly DomainId[]): void {
-  noteEnded(ledger, lineages);
-  ledger.isContinued ||= lineages.length > 0 && ledger.groupRecords.size > 0;
-}
-
-function noteEnded(ledger: Ledger, ended: readonly DomainId[]): void {
+/** Notes lineages that nobody will bring back. */
+export function noteEnded(ledger: Ledger, ended: readonly DomainId[]): void {
   ledger.ended = [...new Set([...ledger.ended, ...ended])].slice(-endedDomainsMax);
 }
 
@@ -136,9 +129,8 @@ function noteEnded(ledger: Ledger, ended: readonly DomainId[]): void {
  */
 export function addUnknown(ledger: Ledger, other: Ledger, isRunning = false): boolean {
   const { groupRecords } = ledger;
-  let isNews = other.ended.some((id) => !ledger.ended.includes(id));
   noteEnded(ledger, other.ended);
-  ledger.isContinued ||= other.isContinued;
+  let isNews = false;
   for (const group of [...other.groupRecords.keys()].flatMap((name) => deletedGroupOf(name) ?? [])) {
     const theirs = tombstoneOf(other, group);
     const mayTake = groupRecords.has(group) ? !isRunning : groupRecords.size < groupsMax;

@@ -42,8 +42,8 @@ export function tellsOfWrites(
 }
 
 /** True if a ledger is as a restore writes it: each group has had a state, but no member (P13). */
-function isOfRestore({ groupRecords, isContinued }: Ledger): boolean {
-  if (groupRecords.size === 0 || isContinued) return false;
+function isOfRestore({ groupRecords, ended }: Ledger): boolean {
+  if (groupRecords.size === 0 || ended.length > 0) return false;
   return [...groupRecords].every(
     ([name, { former, isWhole }]) => isShardMark(name) || (former.length === 0 && !isWhole),
   );

@@ -3,7 +3,7 @@
  * (P6). A process without a disk keeps the same in memory, from one incarnation to the next (J13). So it bootstraps no
  * second domain after an exclusion, and it still votes for its seat.
  */
-import { incarnationOf, type DomainId, type Incarnation, type Millis } from '../../ids.js';
+import { incarnationOf, type Incarnation, type Millis } from '../../ids.js';
 import { inheritedIncarnationsMax, nodesMax } from '../../limits.js';
 import { holdUntil } from '../backoff.js';
 import { compareBallots, createInstance, firstBallot, type Acceptor } from '../consensus.js';
@@ -17,7 +17,7 @@ import { end, type Sequel } from '../phase.js';
 import { namedIn } from '../roster.js';
 import type { ConfigChange, Config } from '../configuration.js';
 import { dropRound, RecoveredState } from './recovered-state.js';
-import { addUnknown, closeLedger, noteGivenUp } from './ledger.js';
+import { addUnknown, closeLedger, noteEnded } from './ledger.js';
 import { votersOf } from '../quorum.js';
 import type { Votes } from './votes-form.js';
 import type { ControlMessageOf } from '../messages.js';
@@ -151,19 +151,17 @@ function merge(m: Control, recovered: RecoveredState, all: readonly Votes[], now
   const newest = newestOf(all);
   if (newest !== undefined) moveOn(m, recovered, newest, now);
   const incarnations = new Set<Incarnation>();
-  const givenUp: DomainId[] = [];
   for (const { config, promised, accepted, ledger, incarnations: own } of all) {
     addUnknown(m.ledger, ledger);
     // the node forgets the votes in other lineages, so it must never speak for those incarnations, and nobody shall
     // wait for them
     if (config !== null && config.id !== newest?.config.id) {
-      givenUp.push(config.id);
+      noteEnded(m.ledger, [config.id]);
       continue;
     }
     for (const incarnation of own) incarnations.add(incarnation);
     if (config !== null && config.number === newest?.config.number) mergeAcceptor(m, { promised, accepted });
   }
-  noteGivenUp(m.ledger, givenUp);
   incarnations.delete(m.options.incarnation);
   recovered.incarnations = bounded(incarnations, newest?.config);
   recovered.config = newest?.config ?? null;

@@ -24,7 +24,7 @@ test("a configuration with a group's turn twice is refused", (t) => {
 });
 
 test("a ledger with a group's record twice is refused", (t) => {
-  const ledger = { groupRecords: twoOf({ former: [], isWhole: true, forcedAt: 0 }), ended: [], isContinued: false };
+  const ledger = { groupRecords: twoOf({ former: [], isWhole: true, forcedAt: 0 }), ended: [] };
   t.throws(() => readDamaged(forms.ledger, ledger), { instanceOf: Malformed, message: /record twice/ });
 });
 

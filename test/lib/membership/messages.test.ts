@@ -147,7 +147,7 @@ const samples: readonly ControlMessage[] = [
     kind: 'config-snapshot',
     config,
     configChanges: [],
-    ledger: { groupRecords: new Map([['red', groupRecord]]), ended: [domain], isContinued: true },
+    ledger: { groupRecords: new Map([['red', groupRecord]]), ended: [domain] },
   },
   { kind: 'ended', domain },
 ];

@@ -62,25 +62,3 @@ test('Q5: voters without votes do not wait for each other in two fetched lineage
   site.spawn('abc', 'all');
   t.true(await site.confirms('b'));
 });
-
-test('J9: a domain does not give way to the rest of a lineage that one of its newcomers has given up', async (t) => {
-  const site = await Site.open('b', { quorum: 'majority' });
-  await site.write('b', 'first');
-  site.split('b', 'ac');
-  site.start('c');
-  await site.write('c', 'rival');
-  site.start('a');
-  await site.form('ac');
-  await site.domain.advance(3000);
-
-  // c goes on alone and gives way to b. Unaware of that, a waits for c in a configuration of two
-  site.split('a', 'bc');
-  await site.form('bc');
-  await site.write('c', 'second');
-  // now c waits for b, and b hears only a
-  site.split('ab', 'c');
-  await site.domain.advance(10_000);
-
-  t.true(await site.confirms('b'));
-  t.deepEqual(await site.settle('a'), ['first', 'second']);
-});

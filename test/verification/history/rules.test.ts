@@ -492,10 +492,6 @@ test('P10: a second checkout is refused although a node without logs has told it
   await site.write('n', 'rival', 'own');
   site.split();
   await site.form('nx');
-  // a node that joins gets the whole ledger
-  await site.stop('x');
-  site.start('x');
-  await site.form('nx');
   await site.stop('n');
   await site.stop('x');
   site.start('a');

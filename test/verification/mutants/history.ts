@@ -124,16 +124,6 @@ export const mutants: readonly Mutant[] = [
   },
   {
     rule: 'J9',
-    name: 'a newcomer keeps the end of its lineage to itself',
-    why: 'Its new domain gives way to the rest of the old one, and all nodes wait.',
-    file: 'lib/membership/restart/ledger.ts',
-    find: 'other.ended.some((id) => !ledger.ended.includes(id))',
-    replace: 'false',
-    test: 'test/verification/history/lineages.test.ts',
-    title: 'J9: a domain does not give way to the rest of a lineage that one of its newcomers has given up',
-  },
-  {
-    rule: 'J9',
     name: 'writes do not count when domains meet',
     why: 'An empty domain replaces one with confirmed writes.',
     file: 'lib/membership/peers.ts',
