@@ -40,7 +40,7 @@ export class Listing {
       ...this.#accepted.map((key) => this.#host('accepts', key)),
       this.#host('uses', this.#used),
       ...(this.directories ?? []).map((id) => this.#host('directory', id)),
-      ...(this.directories ? [this.#host('member at', this.places[0])] : []),
+      ...(this.directories ? [this.#host('member'), this.#host('member at', this.places[0])] : []),
       this.#host('mark'),
     ];
   }
@@ -72,9 +72,16 @@ export class Listing {
     return this.#shows(node, 'uses', [noKey]) ? 'no key' : 'another key';
   }
 
-  /** True if members of a running domain listen where this process looks, and none of them shows the directory with this id. */
+  /**
+   * True if this process would meet members of a running domain, and none of them shows the directory with this id. Over
+   * TCP one of the two must have the other's address as a seed. A seed that they share may be down.
+   */
   showsOnlyOtherDirectories(sightings: readonly Sighting[], id: string): boolean {
-    const members = this.nodesIn(sightings).filter((node) => this.#shows(node, 'member at', this.places));
+    const ownPlace = this.places.slice(0, 1);
+    const isMet = (node: Sighting): boolean =>
+      this.#shows(node, 'member at', this.places) ||
+      (this.#shows(node, 'member', ['']) && this.#shows(node, 'place', ownPlace));
+    const members = this.nodesIn(sightings).filter(isMet);
     return members.length > 0 && !members.some((node) => this.#shows(node, 'directory', [id]));
   }
 

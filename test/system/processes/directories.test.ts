@@ -132,3 +132,19 @@ secondTier.serial('a restart does not wait for a domain with which it shares onl
   await start('other', apart(other, seed));
   t.like(await call(await start('books', { directory: books, ...apart(own, seed) }), 'fetch ann'), { value: 'in' });
 });
+
+secondTier.serial('a project with older data does not displace a stalled one that has it as a seed', async (t) => {
+  const { join: start, run, books, teas } = projects(t);
+  const [own, other] = await threePorts();
+  const earlier = await start('teas', { directory: teas, ...apart(own) });
+  await call(earlier, 'set bob in');
+  await kill(earlier);
+  const first = await start('books', { directory: books, ...apart(other, own) });
+  await call(first, 'set ann in');
+  first.child.kill('SIGSTOP');
+  const outcome = outcomeOf(run('teas', { directory: teas, ...apart(own) }));
+  await Promise.race([outcome, sleep(3000)]);
+  first.child.kill('SIGCONT');
+  t.is(await outcome, 'DomainRefused');
+  t.like(await call(first, 'fetch ann'), { value: 'in' });
+});
